@@ -19,16 +19,6 @@ proc new_move {database servers statements args} {
     }
 }
 
-proc compare {} {
-    lassign [step --compare] code out
-    set lines [lsearch -all -inline -not [split [string trim $out] \n] *compared*]
-    return [list $code {*}[lsort $lines]]
-}
-
-proc sqlstate {statement} {
-    return [expr {[catch {sql $statement} message] ? $message : "ok"}]
-}
-
 proc cut_over {i} {
     server::run $i "SET GLOBAL read_only = ON"
     set result [step --cutover $i]

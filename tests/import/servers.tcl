@@ -1,6 +1,6 @@
 # MariaDB or MySQL servers with a binary log, and running the steps of a move from them. The caller
 # sets `flavor` to mariadb or mysql. MYSQL_SERVER names the mysqld of MySQL 8 or later.
-source [file join $tests_dir import import.tcl]
+source [file join $tests_dir import steps.tcl]
 set env(PATH) $env(PATH):/usr/sbin
 unset -nocomplain env(MYSQL_PWD)
 
@@ -87,47 +87,6 @@ proc use_move {database servers args} {
 
 proc at {i statements} {
     return [server::run $i "USE $::database; $statements"]
-}
-
-proc step {args} {
-    return [import {*}$args {*}$::move]
-}
-
-# Starts a step in the background, in place of the last one of this name.
-proc spawn_step {name args} {
-    kill_step $name
-    file delete [cluster::root]/$name.out
-    set ::step_pid($name) [exec setpriv --pdeathsig KILL $::meridian import --to [destination] \
-        {*}$args {*}$::move >& [cluster::root]/$name.out &]
-}
-
-# A step that has exited may have left its pid to another process.
-proc kill_step {name} {
-    catch {
-        if {[lindex [slurp /proc/$::step_pid($name)/stat] 3] == [pid]} {
-            exec kill -9 $::step_pid($name)
-        }
-    }
-}
-
-proc output {name} {
-    return [slurp [cluster::root]/$name.out]
-}
-
-proc check_running {name} {
-    if {[string match {*meridian import: *} [output $name]]} {
-        error [output $name]
-    }
-}
-
-proc await_output {name pattern} {
-    cluster::wait "$name to print $pattern" 60000 {
-        if {$pattern ne "HINT"} {
-            check_running $name
-        }
-        string match *$pattern* [output $name]
-    }
-    return [output $name]
 }
 
 # Waits until the follower has copied all tables and applied all that the servers have committed.

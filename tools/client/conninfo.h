@@ -1,6 +1,6 @@
 /*
- * conninfo.h - takes a libpq connection string or URL apart, for the shell. It is not part of
- * libmeridian's interface; it lives here because only this directory uses libpq.
+ * conninfo.h - takes a libpq connection string or URL apart, for the shell and the import. It is
+ * not part of libmeridian's interface; it lives here because this directory wraps libpq.
  */
 #ifndef MRD_TOOLS_CLIENT_CONNINFO_H
 #define MRD_TOOLS_CLIENT_CONNINFO_H

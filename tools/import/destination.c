@@ -36,6 +36,13 @@ enum status destination_status(struct mrd_conn *c, enum mrd_status result, struc
     return err_hint(err, "%s", e->hint);
 }
 
+enum status destination_hide_values(enum status st, struct err *err)
+{
+    if (st == ST_REJECT && text_in_list(bytes_of(err->sqlstate, 2), "22 P0"))
+        (void)snprintf(err->msg, sizeof err->msg, "%s", sqlstate_name(err->sqlstate));
+    return st;
+}
+
 /* libpq takes a URL of another scheme for the name of a database, and the rest of a password with
  * "@" or "/" for a host. */
 static bool may_reveal_password(const char *url, const char *message)

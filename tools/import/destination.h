@@ -15,6 +15,9 @@ enum status destination_connect(const char *url, struct mrd_conn **out, struct e
 /* Turns the result of a driver call into a status. */
 enum status destination_status(struct mrd_conn *c, enum mrd_status result, struct err *err);
 
+/* Replaces the message of a failed call if it can quote a value. Returns `st`. */
+enum status destination_hide_values(enum status st, struct err *err);
+
 /* Runs one or several statements, and drops their rows. */
 enum status destination_run(struct mrd_conn *c, struct err *err, const char *fmt, ...)
     MRD_PRINTF(3, 4);

@@ -8,6 +8,7 @@
 #include "tools/import/text.h"
 
 enum { JOBS_DEFAULT = 4, JOBS_MAX = 64, MAX_REJECTS_DEFAULT = 1000, RATE_DEFAULT = 50000 };
+enum { SLOT_WARNING_DEFAULT = 1 << 30 };
 
 static const char usage[] =
     "usage: meridian import [flags] SOURCE...\n"
@@ -37,14 +38,17 @@ static const char usage[] =
     "                       this option file.\n"
     "  --latin1-as-utf8     Read values of latin1 columns as UTF-8 if they are valid as such.\n"
     "\n"
-    "Moving from running MySQL servers (give each step the same sources and flags):\n"
-    "  --follow             Copy the sources, then apply their binary logs until interrupted.\n"
+    "Moving from running MySQL or PostgreSQL servers (give each step the same sources and flags):\n"
+    "  --follow             Copy the sources, then apply their logs until interrupted.\n"
     "  --shard-by EXPR      SQL expression that gives the position of a row's source, from 1.\n"
     "                       Several sources require this or --shard-column.\n"
     "  --skip N/GTID        With --follow, pass over this statement of source N, and read the\n"
-    "                       definitions of its tables again; may be repeated.\n"
+    "                       definitions of its tables again; may be repeated. For PostgreSQL,\n"
+    "                       accept the schema that an error has named with this flag.\n"
     "  --recopy PATTERN     With --follow, copy the source tables that match this shell pattern\n"
     "                       again, or with N/PATTERN those of source N; may be repeated.\n"
+    "  --slot-warning SIZE  With --follow, warn while PostgreSQL's replication slot retains more\n"
+    "                       log than this (default 1GB).\n"
     "  --compare            Compare each source with Meridian, and name the rows that differ.\n"
     "  --rate N             Rows per second that a comparison reads from a source, or 0 for no\n"
     "                       limit (default 50000).\n"
@@ -54,7 +58,7 @@ static const char usage[] =
     "                       interrupted.\n"
     "  --revert N           Stop writes to the rows of source N in Meridian, write the last\n"
     "                       changes to it, and compare.\n"
-    "  --finish             Remove the write guards and the stored progress.\n"
+    "  --finish             Remove the write guards, the stored progress and a replication slot.\n"
     "\n"
     "CSV:\n"
     "  --columns NAME,...   Names of the fields, for files without a header line.\n"
@@ -65,7 +69,8 @@ static const char usage[] =
     "\n"
     "SOURCE is mysql://[user[:password]@]host[:port]/database[?socket=PATH], or a file named\n"
     "*.sql, *.csv or *.tsv, which may be compressed with gzip. The password defaults to\n"
-    "$MYSQL_PWD.\n"
+    "$MYSQL_PWD. A move can instead have one postgresql://[user[:password]@]host[:port]/database,\n"
+    "whose tables keep their schemas; --schema then holds only the stored progress.\n"
     "\n"
     "Exit codes: 0 all rows are imported and verified; 1 the import failed; 2 no connection; 3 it\n"
     "is verified, but rows were rejected or a default or constraint is not in force, or a\n"
@@ -91,6 +96,7 @@ enum flag {
     FLAG_SKIP,
     FLAG_RECOPY,
     FLAG_RATE,
+    FLAG_SLOT_WARNING,
     FLAG_FOLLOW, /* this and the next five are in the order of enum import_action */
     FLAG_COMPARE,
     FLAG_CUTOVER,
@@ -122,6 +128,7 @@ static const struct option flags[] = {
     {"recopy", required_argument, NULL, FLAG_RECOPY},
     {"compare", no_argument, NULL, FLAG_COMPARE},
     {"rate", required_argument, NULL, FLAG_RATE},
+    {"slot-warning", required_argument, NULL, FLAG_SLOT_WARNING},
     {"cutover", required_argument, NULL, FLAG_CUTOVER},
     {"reverse", no_argument, NULL, FLAG_REVERSE},
     {"revert", required_argument, NULL, FLAG_REVERT},
@@ -138,6 +145,10 @@ static const char *take_url(struct import_options *o, char *argument)
 
     if (start != NULL && end != NULL && end > start)
         memset(start + 3, 'x', (size_t)(end - start - 3));
+    for (char *at = start; at != NULL && (at = strstr(at, "password=")) != NULL;) {
+        at += strlen("password=");
+        memset(at, 'x', strcspn(at, "&"));
+    }
     return copy;
 }
 
@@ -198,6 +209,8 @@ static enum status set_flag(struct import_options *o, enum flag flag, char *valu
         break;
     case FLAG_RATE:
         return units_number("--rate", value, 0, INT32_MAX, &o->rate, err);
+    case FLAG_SLOT_WARNING:
+        return units_size(value, &o->slot_warning, err);
     case FLAG_TABLE:
         *ARRAY_PUSH(&o->tables) = value;
         break;
@@ -279,6 +292,7 @@ enum status import_options_parse(struct import_options *o, int argc, char **argv
                                  .null_text = "",
                                  .jobs = JOBS_DEFAULT,
                                  .rate = RATE_DEFAULT,
+                                 .slot_warning = SLOT_WARNING_DEFAULT,
                                  .max_rejects = MAX_REJECTS_DEFAULT};
     arena_init(&o->mem, 0);
     while ((flag = getopt_long(argc, argv, ":j:", flags, NULL)) != -1) {

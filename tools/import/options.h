@@ -24,8 +24,9 @@ struct import_options {
     enum import_action action;
     int64_t shard;         /* of --cutover or --revert */
     int64_t rate;          /* rows per second that a comparison reads; 0 for no limit */
+    int64_t slot_warning;  /* bytes of log that a replication slot may retain without a warning */
     struct strings recopy; /* patterns, each with an optional source */
-    struct strings skip;   /* GTIDs, each with its source */
+    struct strings skip;   /* GTIDs or hashes of a schema, each with its source */
     const char *shard_by;
     const char *to, *schema, *into, *shard_column;
     const char *format, *encoding;

@@ -265,7 +265,7 @@ static enum status init_sources(struct import_plan *p, struct err *err)
     return ST_OK;
 }
 
-static void init_empty(struct import_plan *p, const struct import_options *options)
+void import_plan_init_empty(struct import_plan *p, const struct import_options *options)
 {
     *p = (struct import_plan){.options = options};
     arena_init(&p->mem, 0);
@@ -279,7 +279,7 @@ enum status import_plan_init_source(struct import_plan *p, const struct source *
     struct schema *schema;
     enum status st;
 
-    init_empty(p, source->options);
+    import_plan_init_empty(p, source->options);
     schema = arena_alloc(&p->mem, sizeof *schema);
     schema_init(schema);
     *ARRAY_PUSH(&p->schemas) = schema;
@@ -296,7 +296,7 @@ enum status import_plan_init(struct import_plan *p, const struct import_options 
 {
     enum status st;
 
-    init_empty(p, options);
+    import_plan_init_empty(p, options);
     TRY(init_sources(p, err));
     for (size_t i = 0; i < options->sources.n; i++)
         TRY(add_source(p, &p->sources[i], err));

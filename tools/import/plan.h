@@ -99,6 +99,8 @@ enum status import_plan_init(struct import_plan *p, const struct import_options 
 enum status import_plan_init_source(struct import_plan *p, const struct source *source,
                                     enum status (*describe)(void *, struct schema *, struct err *),
                                     void *arg, struct err *err);
+/* Initializes a plan without sources and tables. */
+void import_plan_init_empty(struct import_plan *p, const struct import_options *options);
 void import_plan_fini(struct import_plan *p);
 /* Returns the name of the table that a source's table of this name goes into. */
 const char *import_plan_target_name(struct import_plan *p, const char *source_name);

@@ -5,6 +5,7 @@
 
 #include "tools/import/error.h"
 #include "tools/import/mysql_address.h"
+#include "tools/import/postgres/pg_client.h"
 #include "tools/import/text.h"
 
 /* Cuts the extension off `name` if it is in `list`. */
@@ -53,6 +54,23 @@ static enum status init_file(struct source *source, const char *path, struct are
     return err_context(err, "%s", path);
 }
 
+static enum status init_postgres(struct source *source, const char *url, struct arena *mem,
+                                 struct err *err)
+{
+    struct pg_address *address = arena_zalloc(mem, sizeof *address);
+    const char *problem = pg_address_parse(address, url, mem);
+
+    if (problem != NULL) {
+        (void)import_error(err, "the URL of source %d %s", source->shard, problem);
+        return err_hint(err, "Write postgresql://[user[:password]@]host[:port]/database. "
+                             "The destination is given with --to.");
+    }
+    source->type = &source_type_postgres;
+    source->postgres = address;
+    source->name = address->name;
+    return ST_OK;
+}
+
 enum status source_init(struct source *source, const struct import_options *options, int shard,
                         struct arena *mem, struct err *err)
 {
@@ -63,6 +81,9 @@ enum status source_init(struct source *source, const struct import_options *opti
     *source = (struct source){.options = options, .shard = shard};
     if (strstr(argument, "://") == NULL)
         return init_file(source, argument, mem, err);
+    if (bytes_starts(bytes_str(argument), bytes_str("postgresql://")) ||
+        bytes_starts(bytes_str(argument), bytes_str("postgres://")))
+        return init_postgres(source, argument, mem, err);
     address = arena_zalloc(mem, sizeof *address);
     problem = mysql_address_parse(address, argument, mem);
     if (problem != NULL) {

@@ -11,6 +11,7 @@
 
 struct source;
 struct mysql_address;
+struct pg_address;
 
 struct source_type {
     /* True for a server, whose tables have a reader each and can change during the import. The
@@ -33,11 +34,14 @@ struct source {
     /* The absolute path, or the URL without user and password. Stored progress refers to it. */
     const char *name;
     const char *stem;                    /* the name of a file without directory and extensions */
-    const struct mysql_address *address; /* of a live source */
+    const struct mysql_address *address; /* of a MySQL server */
+    const struct pg_address *postgres;   /* of a PostgreSQL server */
     int shard;                           /* its position on the command line, from 1 */
 };
 
 extern const struct source_type source_type_csv, source_type_dump, source_type_mysql;
+/* It can only be followed. */
+extern const struct source_type source_type_postgres;
 
 /* Interprets the argument at position `shard`. Opens nothing. */
 enum status source_init(struct source *source, const struct import_options *options, int shard,

@@ -6,6 +6,17 @@
 #define ORDINARY_ROLES \
     "(SELECT oid, rolname FROM pg_roles WHERE NOT rolsuper AND rolname !~ '^pg_')"
 
+static enum status refuse(const struct import_options *o, const char *role, const char *relation,
+                          struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "role %s %s, so a superuser's import could run its code", role, relation);
+    if (o->action == ACTION_IMPORT)
+        return err_hint(err, "Connect as that role, or choose a new --schema.");
+    return err_hint(err, "Connect as a member of that role for which ALTER ROLE has set "
+                         "session_replication_role = replica.");
+}
+
 /* `objects` is a query for descriptions and owners. A role that is a member of an owner can act as
  * that owner. */
 static enum status check_owners(struct mrd_conn *c, const struct import_options *o,
@@ -20,21 +31,15 @@ static enum status check_owners(struct mrd_conn *c, const struct import_options 
         " ORDER BY r.oid <> owner, 1, 2 LIMIT 1",
         objects);
 
-    if (st == ST_OK && mrd_next(rows) == MRD_OK) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "role %s %s, so a superuser's import could run its code",
-                      mrd_get_text(rows, 0), mrd_get_text(rows, 1));
-        st = err_hint(err, "%s",
-                      o->action == ACTION_IMPORT
-                          ? "Connect as that role, or choose a new --schema."
-                          : "Connect as a member of that role for which ALTER ROLE has set "
-                            "session_replication_role = replica.");
-    }
+    if (st == ST_OK && mrd_next(rows) == MRD_OK)
+        st = refuse(o, mrd_get_text(rows, 0), mrd_get_text(rows, 1), err);
     mrd_rows_close(rows);
     return st;
 }
 
-enum status trust_check_schema(struct mrd_conn *c, const struct import_options *o, struct err *err)
+/* Checks the schema, and its objects whose names match a regular expression. */
+static enum status check_schema(struct mrd_conn *c, const struct import_options *o,
+                                const char *name, const char *pattern, struct err *err)
 {
     int64_t oid = 0;
     struct arena mem;
@@ -42,24 +47,54 @@ enum status trust_check_schema(struct mrd_conn *c, const struct import_options *
 
     arena_init(&mem, 0);
     TRY(destination_integer(c, &oid, err, "SELECT oid::bigint FROM pg_namespace WHERE nspname = %s",
-                            text_quoted(&mem, '\'', o->schema)));
+                            text_quoted(&mem, '\'', name)));
     if (oid == 0)
         TRY(ST_NOTFOUND);
     TRY(check_owners(
         c, o,
-        arena_printf(
-            &mem,
-            "WITH n AS (SELECT * FROM pg_namespace WHERE oid = %lld)"
-            " SELECT 'controls schema ' || nspname, nspowner FROM n"
-            " UNION ALL SELECT 'controls schema ' || nspname, r.oid FROM n, " ORDINARY_ROLES
-            " AS r WHERE has_schema_privilege(r.oid, n.oid, 'CREATE')"
-            " UNION ALL SELECT 'owns ' || relname, relowner FROM pg_class, n"
-            " WHERE relnamespace = n.oid AND relname ~ '^meridian_import_'"
-            " UNION ALL SELECT 'owns ' || proname, proowner FROM pg_proc, n"
-            " WHERE pronamespace = n.oid AND proname ~ '^meridian_import_'",
-            (long long)oid),
+        arena_printf(&mem,
+                     "WITH n AS (SELECT * FROM pg_namespace WHERE oid = %lld)"
+                     " SELECT 'controls schema ' || nspname, nspowner FROM n UNION ALL"
+                     " SELECT 'controls schema ' || nspname, r.oid FROM n, " ORDINARY_ROLES
+                     " AS r WHERE has_schema_privilege(r.oid, n.oid, 'CREATE')"
+                     " UNION ALL SELECT 'owns ' || name, owner FROM n, ("
+                     "SELECT relname, relowner, relnamespace FROM pg_class"
+                     " UNION ALL SELECT proname, proowner, pronamespace FROM pg_proc"
+                     " UNION ALL SELECT typname, typowner, typnamespace FROM pg_type"
+                     ") AS x (name, owner, namespace) WHERE namespace = n.oid AND name ~ '%s'",
+                     (long long)oid, pattern),
         err));
 out:
+    arena_fini(&mem);
+    return st;
+}
+
+enum status trust_check_schema(struct mrd_conn *c, const struct import_options *o, struct err *err)
+{
+    return check_schema(c, o, o->schema, "^meridian_import_", err);
+}
+
+enum status trust_check_whole_schema(struct mrd_conn *c, const struct import_options *o,
+                                     const char *name, struct err *err)
+{
+    return check_schema(c, o, name, ".", err);
+}
+
+enum status trust_check_source_owner(struct mrd_conn *c, const struct import_options *o,
+                                     const char *owner, const char *object, struct err *err)
+{
+    int64_t is_refused = 0;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = destination_integer(c, &is_refused, err,
+                             "SELECT 1 FROM pg_roles WHERE rolname = session_user AND rolsuper AND"
+                             " NOT EXISTS (SELECT FROM pg_roles WHERE rolsuper"
+                             " AND oid = to_regrole(quote_ident(%s)))",
+                             text_quoted(&mem, '\'', owner));
+    if (is_refused)
+        st = refuse(o, owner, arena_printf(&mem, "owns %s at the source", object), err);
     arena_fini(&mem);
     return st;
 }

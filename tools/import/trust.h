@@ -15,6 +15,12 @@
 /* Refuses the schema of --schema if an ordinary role owns it, can create in it, or owns one of the
  * import's own objects in it. Returns ST_NOTFOUND if it does not exist. */
 enum status trust_check_schema(struct mrd_conn *c, const struct import_options *o, struct err *err);
+/* The same for a schema in which the import may use any object. */
+enum status trust_check_whole_schema(struct mrd_conn *c, const struct import_options *o,
+                                     const char *name, struct err *err);
+/* Refuses to create a source's object if its owner is not a superuser in the destination. */
+enum status trust_check_source_owner(struct mrd_conn *c, const struct import_options *o,
+                                     const char *owner, const char *object, struct err *err);
 /* Refuses a table if an ordinary role owns it, one of its partitions, or a trigger's function. */
 enum status trust_check_table(struct mrd_conn *c, const struct import_options *o,
                               const char *sql_name, struct err *err);

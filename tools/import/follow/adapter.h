@@ -30,9 +30,10 @@ struct reverse_dialect {
 
 struct adapter {
     /* Checks all sources, and initializes the plan with the tables that are created before the
-     * move begins. The plan needs import_plan_fini() even if it fails. */
-    enum status (*plan)(struct import_plan *p, const struct import_options *options,
-                        struct err *err);
+     * move begins. `destination` is NULL for a dry run. The plan needs import_plan_fini() even if
+     * it fails. */
+    enum status (*plan)(struct import_plan *p, struct mrd_conn *destination,
+                        const struct import_options *options, struct err *err);
     /* Interprets stored definitions. Sets *out also on failure. */
     enum status (*load_tables)(const struct source *source, const struct stored_tables *stored,
                                struct table_set **out, struct err *err);
@@ -78,9 +79,25 @@ struct adapter {
     /* Moves the destination's sequences past the values that the source has assigned. */
     enum status (*advance_sequences)(struct shard *s, struct err *err);
 
+    /* The rest of the sentence "make the source read-only". */
+    const char *how_to_stop_writes;
+
+    /* The next five may be NULL. */
+
+    /* Updates shard.retained_bytes now and then, and warns if it is large. */
+    void (*watch)(struct shard *s);
+    /* Lets the source discard its log, after a cutover. */
+    enum status (*release_log)(struct shard *s, struct err *err);
+    /* Advances the source's sequences, and makes it retain its log again. */
+    enum status (*prepare_revert)(struct shard *s, struct err *err);
+    /* Prints the objects that the destination lacks, and clears *io_complete if there are any. */
+    enum status (*report_losses)(struct shard *s, bool *io_complete, struct err *err);
+    /* Removes all that the move has created at the source. It connects by itself. */
+    enum status (*clean_up)(struct shard *s, struct err *err);
+
     struct reverse_dialect reverse;
 };
 
-extern const struct adapter adapter_mysql;
+extern const struct adapter adapter_mysql, adapter_postgres;
 
 #endif

@@ -1,7 +1,5 @@
 #include "tools/import/follow/changes.h"
 
-#include <stdio.h>
-
 #include "base/check.h"
 #include "tools/import/text.h"
 
@@ -25,18 +23,34 @@ static bool same_row(const struct change *a, const struct change *b)
     return a->table == b->table;
 }
 
+/* Returns the slot of the row's change, or the empty one that it would get. */
+static size_t find_slot(const struct changes *c, const struct change *change)
+{
+    size_t slot = record_hash_key(change->table, change->record) % CHANGES_SLOTS;
+
+    while (c->slots[slot] != 0 && !same_row(&c->list.items[c->slots[slot] - 1], change))
+        slot = (slot + 1) % CHANGES_SLOTS;
+    return slot;
+}
+
+const struct change *changes_find(const struct changes *c, const struct followed_table *t,
+                                  const char **key)
+{
+    size_t slot = find_slot(c, &(struct change){.table = t, .record = key});
+
+    return c->slots[slot] != 0 ? &c->list.items[c->slots[slot] - 1] : NULL;
+}
+
 void changes_add(struct changes *c, struct change change)
 {
-    size_t slot = record_hash_key(change.table, change.record) % CHANGES_SLOTS;
+    size_t slot = find_slot(c, &change);
 
-    for (; c->slots[slot] != 0; slot = (slot + 1) % CHANGES_SLOTS) {
+    if (c->slots[slot] != 0) {
         struct change *earlier = &c->list.items[c->slots[slot] - 1];
 
-        if (same_row(earlier, &change)) {
-            change.may_exist = earlier->may_exist;
-            *earlier = change;
-            return;
-        }
+        change.may_exist = earlier->may_exist;
+        *earlier = change;
+        return;
     }
     ASSERT(c->list.n < CHANGES_MAX);
     *ARRAY_PUSH(&c->list) = change;
@@ -103,7 +117,7 @@ static enum status delete_rows(void *arg, const struct followed_table *t, const 
     st = destination_run(s->destination, err, "DELETE FROM %s WHERE %s", t->target->sql_name,
                          text_of(&condition));
     buf_fini(&condition);
-    return st;
+    return destination_hide_values(st, err);
 }
 
 static long read_lines(void *arg, char *into, size_t size)
@@ -126,9 +140,7 @@ static enum status copy_lines(struct shard *s, const struct followed_table *t, s
 
     if (st != ST_REJECT)
         return st;
-    /* The message of a data exception can quote the value. */
-    if (sqlstate[0] == '2' && sqlstate[1] == '2')
-        (void)snprintf(err->msg, sizeof err->msg, "%s", sqlstate_name(sqlstate));
+    (void)destination_hide_values(st, err);
     (void)err_context(err, "table %s", t->target->name);
     if (strcmp(sqlstate, SQLSTATE_UNIQUE_VIOLATION) == 0 && s->options->shard_by != NULL)
         return err_hint(err, "Two sources have the same key, or --shard-by is wrong for a row.");

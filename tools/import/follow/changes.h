@@ -10,6 +10,8 @@
 #include "tools/import/follow/shard.h"
 
 enum { CHANGES_MAX = 5000, CHANGES_SLOTS = 16384 };
+/* The longest that changes are collected, and the interval of the status of an idle source. */
+enum { CHANGES_BATCH_MS = 200, CHANGES_IDLE_MS = 1000 };
 
 struct change {
     const struct followed_table *table;
@@ -35,6 +37,9 @@ void changes_fini(struct changes *c);
 /* Returns whether they must be written before the next row. Until then, two more always fit. */
 bool changes_are_full(const struct changes *c);
 void changes_add(struct changes *c, struct change change);
+/* Returns the last change of the row with this record's key, or NULL. */
+const struct change *changes_find(const struct changes *c, const struct followed_table *t,
+                                  const char **key);
 /* Writes the changes in the shard's transaction, and empties them. */
 enum status changes_write(struct changes *c, struct shard *s, struct err *err);
 /* Passes the changed keys to a function instead, and empties them. */

@@ -97,7 +97,7 @@ enum status step_cutover(struct shard *s, void *arg, struct err *err)
         if (c.n_differences == 0 && is_read_only)
             TRY(try_to_open(&c, err));
         else if (c.n_differences == 0 && ++n_rounds == 2)
-            shard_report(s, "ready: make the source read-only");
+            shard_report(s, "ready: make the source read-only%s", s->adapter->how_to_stop_writes);
     }
     result->is_incomplete = c.n_differences > 0;
     if (result->is_incomplete)
@@ -107,6 +107,8 @@ enum status step_cutover(struct shard *s, void *arg, struct err *err)
     else
         shard_report(s, "cut over after a pause of %" PRId64 " ms",
                      (mono_now() - paused_ns) / NS_PER_MS);
+    if (!result->is_incomplete && s->adapter->release_log != NULL)
+        TRY(s->adapter->release_log(s, err));
 out:
     position_fini(&c.compared);
     position_fini(&c.current);

@@ -37,7 +37,7 @@ static enum status begin_move(struct mrd_conn *c, const struct adapter *adapter,
     struct import_plan plan;
     enum status st;
 
-    TRY(adapter->plan(&plan, options, err));
+    TRY(adapter->plan(&plan, c, options, err));
     if (c == NULL) {
         report_schema(&plan);
         goto out;
@@ -62,9 +62,10 @@ static enum status drop_state(struct mrd_conn *c, void *arg, struct err *err)
 
     if (st != ST_OK)
         return st;
-    return destination_run(
-        c, err, "DROP TABLE IF EXISTS %s." SHARD_STATUS ", %s." SHARD_TABLES ", %s." UNIQUE_INDEXES,
-        s->sql_schema, s->sql_schema, s->sql_schema);
+    return destination_run(c, err,
+                           "DROP TABLE IF EXISTS %s." SHARD_STATUS ", %s." SHARD_TABLES
+                           ", %s." UNIQUE_INDEXES ", %s." SHARD_SCHEMA,
+                           s->sql_schema, s->sql_schema, s->sql_schema, s->sql_schema);
 }
 
 static enum status load(struct shard *s, void *arg, struct err *err)
@@ -111,6 +112,27 @@ static enum status report_waiting_indexes(const struct shard *s, bool *io_comple
     return st;
 }
 
+/* The hold makes a follower let go of the source. */
+static enum status hold_and_clean_up(struct shard *s, void *arg, struct err *err)
+{
+    enum status st = shard_hold(s, err);
+
+    (void)arg;
+    return st == ST_OK ? s->adapter->clean_up(s, err) : st;
+}
+
+/* A source that is gone for good must not keep the guards in place. */
+static void clean_up_source(struct shard *s, bool *io_complete)
+{
+    struct err err;
+
+    if (s->adapter->clean_up == NULL || shard_retry(s, hold_and_clean_up, NULL, &err) != ST_REJECT)
+        return;
+    (void)shard_name_source(s->source, &err);
+    report_error(&err);
+    *io_complete = false;
+}
+
 /* Ends a move in which all sources are cut over, or abandons one in which none is. */
 static enum status finish_move(struct runner *runners, size_t n, bool *io_complete, struct err *err)
 {
@@ -132,10 +154,24 @@ static enum status finish_move(struct runner *runners, size_t n, bool *io_comple
             TRY(finish_tables(&runners[i].shard, io_complete, err));
     if (n_cut_over == n)
         TRY(report_waiting_indexes(first, io_complete, err));
+    if (n_cut_over == n && first->adapter->report_losses != NULL)
+        TRY(first->adapter->report_losses(first, io_complete, err));
+    for (size_t i = 0; i < n; i++)
+        clean_up_source(&runners[i].shard, io_complete);
     TRY(destination_transaction(first->destination, drop_state, first, err));
     report_line(stdout, "the move is %s", n_cut_over == n ? "finished" : "abandoned");
 out:
     return st;
+}
+
+/* A follower may have created its slot while the move was being abandoned. */
+static void clean_up_after_finish(struct shard *s)
+{
+    struct err ignored; /* --finish reports a source that cannot be cleaned up. */
+
+    s->adapter->disconnect(s);
+    if (s->slot[0] != '\0' && shard_load(s, &ignored) == ST_NOTFOUND)
+        (void)s->adapter->clean_up(s, &ignored);
 }
 
 /* A source that stops reports that at once, and the others go on. */
@@ -151,6 +187,13 @@ static void *run_step(void *arg)
         report_error(&err);
         if (r->step == step_follow || r->step == step_reverse)
             shard_record_error(&r->shard, &err);
+        if (r->step == step_follow && r->shard.retained_bytes >= 0)
+            shard_report(&r->shard,
+                         "warning: the replication slot %s goes on retaining the "
+                         "source's log; follow again, or abandon the move with --finish",
+                         r->shard.slot);
+    } else if (r->step == step_follow) {
+        clean_up_after_finish(&r->shard);
     }
     return NULL;
 }
@@ -184,21 +227,35 @@ static enum status check_state(struct mrd_conn *c, void *sources, struct err *er
     return shards_check(c, sources, err);
 }
 
+static enum status choose_adapter(const struct source *source, const struct adapter **out,
+                                  struct err *err)
+{
+    const struct import_options *o = source->options;
+
+    if (!source->type->is_live)
+        return import_error(err, "source %d is a file, which cannot be followed", source->shard);
+    if (source->postgres != NULL &&
+        (o->sources.n > 1 || o->shard_by != NULL || o->shard_column != NULL))
+        return import_error(err, "a move from PostgreSQL has one source, and neither --shard-by "
+                                 "nor --shard-column");
+    *out = source->postgres != NULL ? &adapter_postgres : &adapter_mysql;
+    return ST_OK;
+}
+
 enum status move_run(struct mrd_conn *c, const struct import_options *options, bool *io_complete,
                      struct err *err)
 {
     size_t n = options->sources.n, n_open = 0;
     struct source *sources = xcalloc(n, sizeof *sources);
     struct runner *runners = xcalloc(n, sizeof *runners);
-    const struct adapter *adapter = &adapter_mysql;
+    const struct adapter *adapter = NULL;
     enum status st = ST_OK;
     struct arena mem;
 
     arena_init(&mem, 0);
     for (size_t i = 0; i < n; i++) {
         TRY(source_init(&sources[i], options, (int)i + 1, &mem, err));
-        if (sources[i].type != &source_type_mysql)
-            TRY(import_error(err, "source %zu is a file, which cannot be followed", i + 1));
+        TRY(choose_adapter(&sources[i], &adapter, err));
         if (c != NULL && (options->shard == 0 || options->shard == sources[i].shard))
             TRY(shard_open(&runners[n_open++].shard, adapter, &sources[i], err));
     }

@@ -56,11 +56,12 @@ out:
     return st == ST_OK ? ST_OK : shard_name_source(source, err);
 }
 
-static enum status plan_move(struct import_plan *p, const struct import_options *options,
-                             struct err *err)
+static enum status plan_move(struct import_plan *p, struct mrd_conn *destination,
+                             const struct import_options *options, struct err *err)
 {
     enum status st;
 
+    (void)destination;
     TRY(import_plan_init(p, options, err));
     TRY(translate_plan(p, err));
     for (size_t i = 0; i < options->sources.n; i++)
@@ -335,6 +336,7 @@ const struct adapter adapter_mysql = {
     .replay = replay,
     .visit = visit_log,
     .advance_sequences = advance_sequences,
+    .how_to_stop_writes = "",
     .reverse = {.begin = "BEGIN",
                 .insert_prefix = "",
                 .insert_values = " VALUES ",

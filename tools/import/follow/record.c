@@ -242,5 +242,5 @@ enum status records_look_up(struct mrd_conn *c, const struct followed_table *t, 
         *ARRAY_PUSH(out) = record_from_destination(t, rows, mem);
     mrd_rows_close(rows);
     buf_fini(&condition);
-    return st;
+    return destination_hide_values(st, err);
 }

@@ -19,7 +19,10 @@ enum table_phase {
     PHASE_COPIED
 };
 
+struct pg_table;
+
 struct followed_table {
+    const struct pg_table *postgres; /* NULL for a table of MySQL */
     const struct source_table *definition;
     struct target_table *target;
     enum table_phase phase;

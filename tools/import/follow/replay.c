@@ -6,8 +6,6 @@
 #include "tools/import/follow/log_statement.h"
 #include "tools/import/text.h"
 
-/* The longest that changes are collected, and the interval of the status of an idle source. */
-enum { BATCH_MS = 200, IDLE_COMMIT_MS = 1000 };
 enum { HISTORY_WAIT_S = 10 };
 
 struct replay {
@@ -289,7 +287,7 @@ static enum status check_history(struct replay *r, struct err *err)
 
     while ((st = server_position(&r->shard->server, &committed, NULL, err)) == ST_OK &&
            !gtid_set_includes(&committed, r->position) && mono_now() < deadline_ns)
-        mono_sleep_until(mono_now() + (int64_t)BATCH_MS * NS_PER_MS);
+        mono_sleep_until(mono_now() + (int64_t)CHANGES_BATCH_MS * NS_PER_MS);
     if (st == ST_OK && !gtid_set_includes(&committed, r->position)) {
         (void)import_error(err, "the server lacks transactions that are applied in Meridian");
         st = err_hint(err, "Give a server that has them, or follow with --recopy '%d/*'.",
@@ -323,7 +321,7 @@ static enum status read_log(struct replay *r, struct err *err)
                            r->shard->source->shard);
         TRY(st);
         TRY(handle_event(r, &event, err));
-        if (!r->is_open && is_older(r, r->is_dirty ? BATCH_MS : IDLE_COMMIT_MS))
+        if (!r->is_open && is_older(r, r->is_dirty ? CHANGES_BATCH_MS : CHANGES_IDLE_MS))
             TRY(commit(r, err));
     }
     TRY(commit(r, err));

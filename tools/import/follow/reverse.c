@@ -377,6 +377,8 @@ enum status step_revert(struct shard *s, void *arg, struct err *err)
         TRY(destination_status(s->destination, mrd_commit_timestamp(s->destination, &now_ns), err));
         while (r.stored_ns != closed && r.applied_ns < now_ns && s->tables->n > 0)
             TRY(run_round(&r, err));
+        if (s->adapter->prepare_revert != NULL)
+            TRY(s->adapter->prepare_revert(s, err));
         TRY(s->adapter->begin_snapshot(s, &s->position, err));
         TRY(compare_rows(s, now_ns, NULL, &n_differences, err));
     }

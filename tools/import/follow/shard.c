@@ -46,8 +46,23 @@ static const char *describe_settings(const struct import_options *o, struct aren
     return buf_finish(&text, mem);
 }
 
+static int64_t random_id(void)
+{
+    int64_t id;
+    ssize_t n = getrandom(&id, sizeof id, 0);
+
+    ASSERT(n == sizeof id);
+    return id & INT64_MAX;
+}
+
+void shard_new_slot_name(char out[SLOT_NAME_BYTES])
+{
+    (void)snprintf(out, SLOT_NAME_BYTES, SLOT_PREFIX "%016" PRIx64, (uint64_t)random_id());
+}
+
 enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err *err)
 {
+    char slot[SLOT_NAME_BYTES];
     enum status st = destination_run(
         c, err,
         "CREATE TABLE IF NOT EXISTS %s." SHARD_STATUS " (source integer PRIMARY KEY,"
@@ -56,7 +71,7 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
         " transactions bigint NOT NULL DEFAULT 0, lag_seconds bigint, updated_at timestamptz,"
         " differences bigint, compared_at timestamptz, error text, settings text NOT NULL,"
         " version bigint NOT NULL DEFAULT 0, holder bigint, held_until timestamptz,"
-        " cutover_timestamp bigint NOT NULL DEFAULT 0);"
+        " cutover_timestamp bigint NOT NULL DEFAULT 0, slot text, retained_bytes bigint);"
         "CREATE TABLE IF NOT EXISTS %s." SHARD_TABLES " (source integer, name text,"
         " phase text NOT NULL, resume text, definition bytea NOT NULL, PRIMARY KEY (source, name));"
         "CREATE TABLE IF NOT EXISTS %s." UNIQUE_INDEXES " (statement text, source integer,"
@@ -69,7 +84,14 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
                              " VALUES (%zu, %s, %s) ON CONFLICT DO NOTHING",
                              p->sql_schema, i + 1, text_quoted(&p->mem, '\'', p->sources[i].name),
                              text_quoted(&p->mem, '\'', describe_settings(p->options, &p->mem)));
-    return st;
+    if (st != ST_OK || p->sources->postgres == NULL)
+        return st;
+    shard_new_slot_name(slot);
+    return destination_run(c, err,
+                           "UPDATE %s." SHARD_STATUS " SET slot = '%s' WHERE slot IS NULL;"
+                           "CREATE TABLE IF NOT EXISTS %s." SHARD_SCHEMA
+                           " (hash bigint PRIMARY KEY, statement text NOT NULL, error text)",
+                           p->sql_schema, slot, p->sql_schema);
 }
 
 static bool same_database(const char *url, const char *other)
@@ -77,7 +99,7 @@ static bool same_database(const char *url, const char *other)
     const char *a = strchr(strstr(url, "://") + 3, '/');
     const char *b = strchr(strstr(other, "://") + 3, '/');
 
-    return a != NULL && b != NULL &&
+    return url[0] == other[0] && a != NULL && b != NULL &&
            bytes_eq(bytes_of(a, strcspn(a, "?")), bytes_of(b, strcspn(b, "?")));
 }
 
@@ -128,20 +150,18 @@ enum status shard_open(struct shard *s, const struct adapter *adapter, const str
 {
     struct buf schema = {0};
     int64_t is_replica;
-    ssize_t n;
 
     *s = (struct shard){.adapter = adapter,
                         .source = source,
                         .options = source->options,
                         .server.source = source,
+                        .retained_bytes = -1,
                         .progress_count = -1};
     arena_init(&s->mem, 0);
     text_put_quoted(&schema, '"', s->options->schema);
     (void)text_of(&schema);
     s->sql_schema = (char *)schema.ptr;
-    n = getrandom(&s->id, sizeof s->id, 0);
-    ASSERT(n == sizeof s->id);
-    s->id &= INT64_MAX;
+    s->id = random_id();
     if (destination_connect(s->options->to, &s->destination, err) != ST_OK)
         return err->st;
     /* The source has run its own triggers and foreign keys already. A policy must cause an error,
@@ -188,6 +208,12 @@ void shard_report(const struct shard *s, const char *fmt, ...)
     report_line(stdout, "source %d: %s", s->source->shard, text);
 }
 
+static void watch_source(struct shard *s)
+{
+    if (s->options->action == ACTION_FOLLOW && s->adapter->watch != NULL)
+        s->adapter->watch(s);
+}
+
 static void abandon_work(struct shard *s)
 {
     s->adapter->disconnect(s);
@@ -226,6 +252,7 @@ enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err 
             shard_report(s, "retrying: %s", err->msg);
             memcpy(reported, err->sqlstate, sizeof reported);
         }
+        watch_source(s);
         mono_sleep_until(mono_now() + pause_ms * NS_PER_MS);
         pause_ms = pause_ms * 2 < PAUSE_MAX_MS ? pause_ms * 2 : PAUSE_MAX_MS;
     }
@@ -274,8 +301,8 @@ enum status shard_load(struct shard *s, struct err *err)
     arena_reset(&s->mem);
     TRY(destination_query(s->destination, &rows, err,
                           "SELECT state, position, version, rows_copied, transactions,"
-                          " cutover_timestamp, holder <> %" PRId64 " AND held_until > now()"
-                          " FROM %s." SHARD_STATUS " WHERE source = %d",
+                          " cutover_timestamp, holder <> %" PRId64 " AND held_until > now(),"
+                          " slot FROM %s." SHARD_STATUS " WHERE source = %d",
                           s->id, s->sql_schema, s->source->shard));
     if (mrd_next(rows) != MRD_OK)
         TRY(ST_NOTFOUND);
@@ -285,6 +312,7 @@ enum status shard_load(struct shard *s, struct err *err)
     s->n_transactions = mrd_get_int64(rows, 4);
     s->cutover_ns = mrd_get_int64(rows, 5);
     s->is_held = mrd_get_bool(rows, 6);
+    (void)snprintf(s->slot, sizeof s->slot, "%s", mrd_get_text(rows, 7));
     TRY(position_parse(&s->position, mrd_get_text(rows, 1), err));
 out:
     mrd_rows_close(rows);
@@ -303,6 +331,19 @@ static enum status overtaken(struct err *err)
 {
     return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
                    "another process is applying the log");
+}
+
+enum status shard_verify(struct shard *s, struct err *err)
+{
+    int64_t is_current = 0;
+    enum status st = destination_integer(s->destination, &is_current, err,
+                                         "SELECT 1 FROM %s." SHARD_STATUS
+                                         " WHERE source = %d AND version = %" PRId64,
+                                         s->sql_schema, s->source->shard, s->version);
+
+    if (st != ST_OK && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) != 0)
+        return st;
+    return is_current ? ST_OK : overtaken(err);
 }
 
 enum status shard_hold(struct shard *s, struct err *err)
@@ -326,7 +367,9 @@ enum status shard_begin(struct shard *s, struct err *err)
 {
     if (mrd_txn_state(s->destination) != MRD_IDLE)
         return ST_OK;
-    return destination_run(s->destination, err, "BEGIN");
+    /* A large transaction is written in parts, between which a deferrable key can be violated. */
+    return destination_run(s->destination, err, "BEGIN%s",
+                           s->source->postgres != NULL ? "; SET CONSTRAINTS ALL DEFERRED" : "");
 }
 
 static void show_progress(struct shard *s)
@@ -355,16 +398,19 @@ enum status shard_commit(struct shard *s, struct err *err)
         "UPDATE %s." SHARD_STATUS " SET version = version + 1, url = %s, state = '%s',"
         " position = '%s', rows_copied = %" PRId64 ", transactions = %" PRId64 ","
         " lag_seconds = %" PRId64 ", cutover_timestamp = %" PRId64 ", updated_at = now(),"
-        " error = NULL, holder = %" PRId64 ", held_until = %s"
+        " error = NULL, holder = %" PRId64 ", held_until = %s,"
+        " retained_bytes = nullif(%" PRId64 ", -1)"
         " WHERE source = %d AND version = %" PRId64 " RETURNING 1",
         s->sql_schema, text_quoted(&s->mem, '\'', s->source->name), state_names[s->state],
         position_text(&s->position, &s->mem), s->n_rows_copied, s->n_transactions, s->lag_s,
-        s->cutover_ns, s->id, s->holds ? HOLD_END : "NULL", s->source->shard, s->version));
+        s->cutover_ns, s->id, s->holds ? HOLD_END : "NULL", s->retained_bytes, s->source->shard,
+        s->version));
     TRY(updated ? ST_OK : overtaken(err));
     if (mrd_txn_state(s->destination) != MRD_IDLE)
         TRY(destination_run(s->destination, err, "COMMIT"));
     s->version++;
     show_progress(s);
+    watch_source(s);
 out:
     arena_reset(&s->mem);
     /* --finish has dropped the table, which the next load finds out. */

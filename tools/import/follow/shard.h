@@ -14,10 +14,17 @@
 
 #define SHARD_STATUS "meridian_import_status"
 #define SHARD_TABLES "meridian_import_tables"
+/* The applied statements of a PostgreSQL source's schema. */
+#define SHARD_SCHEMA "meridian_import_schema"
+/* The prefix of the slots, the publication and the schema that a move creates in PostgreSQL. */
+#define SLOT_PREFIX "meridian_import_"
+
+enum { SLOT_NAME_BYTES = 64 };
 
 enum shard_state { SHARD_COPYING, SHARD_FOLLOWING, SHARD_CUT_OVER, SHARD_REVERTING };
 
 struct adapter;
+struct pg_server;
 
 struct shard {
     const struct adapter *adapter;
@@ -26,8 +33,9 @@ struct shard {
     char *sql_schema; /* quoted */
     int64_t id;       /* of this process, as the holder of the shard */
     struct mrd_conn *destination;
-    struct server server; /* of a MySQL source */
-    struct arena mem;     /* reset by each commit and load */
+    struct server server;       /* of a MySQL source */
+    struct pg_server *postgres; /* of a PostgreSQL source, while it is connected */
+    struct arena mem;           /* reset by each commit and load */
 
     /* The stored state. shard_commit() writes what has changed in memory. */
     enum shard_state state;
@@ -36,21 +44,25 @@ struct shard {
     int64_t cutover_ns; /* a timestamp after the last applied change and before the cutover */
     bool is_held;       /* another process is applying the log */
     bool holds;         /* this process is, and each commit renews that */
+    char slot[SLOT_NAME_BYTES]; /* the name of a PostgreSQL source's replication slot */
+    int64_t retained_bytes;     /* of its log; -1 if unknown */
     struct table_set *tables;
     uint64_t tables_hash; /* of the rows that `tables` was made from */
 
-    /* By table, during a cutover: no lower value will come from its sequence. */
+    /* What the adapter remembers about each sequence between the rounds of a cutover. */
     struct {
         ARRAY_OF(int64_t)
     } advanced_to;
 
     /* What was printed last. */
-    int64_t progress_due_ns, progress_count;
+    int64_t progress_due_ns, progress_count, watch_due_ns, warning_due_ns;
     enum shard_state progress_state;
 };
 
 typedef enum status (*shard_work)(struct shard *s, void *arg, struct err *err);
 
+/* Makes a random name. */
+void shard_new_slot_name(char out[SLOT_NAME_BYTES]);
 /* Creates the tables of the stored state, and a row for each source. */
 enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err *err);
 /* Returns ST_NOTFOUND if no move has begun. Fails if it began with other flags. */
@@ -67,6 +79,8 @@ const char *shard_state_name(enum shard_state state);
 enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err *err);
 /* Reads the stored state. Returns ST_NOTFOUND if the move is finished. */
 enum status shard_load(struct shard *s, struct err *err);
+/* Returns ST_RETRY if another process has changed the stored state. */
+enum status shard_verify(struct shard *s, struct err *err);
 /* Prepares the tables for records, unless they are. No transaction may be open. */
 enum status shard_describe(struct shard *s, struct err *err);
 /* Makes other processes leave the log to this one, and loads the state. Clearing `holds` before a

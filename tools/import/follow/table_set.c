@@ -96,8 +96,14 @@ static enum status describe_table(struct table_set *set, struct followed_table *
         tables_describe(c, &set->plan, t->target, err) != ST_OK)
         return err_context(err, "table %s", t->target->name);
     for (size_t i = 0; i < t->target->n_columns; i++) {
-        const struct target_column *column = &t->target->columns[i];
+        struct target_column *column = &t->target->columns[i];
 
+        /* PostgreSQL prints values as the destination does, so they are compared as text. */
+        if (t->postgres != NULL)
+            column->conversion.type = (struct value_type){VALUE_TEXT, -1};
+        if (t->postgres != NULL && column->source->generated && !column->is_generated)
+            return import_error(err, "table %s: column %s is generated only at the source",
+                                t->target->name, column->name);
         if (column->conversion.type.kind == VALUE_OPAQUE)
             return import_error(err, "table %s: values of column %s (%s) cannot be compared",
                                 t->target->name, column->name, column->type_name);
@@ -119,9 +125,12 @@ enum status table_set_describe(struct table_set *set, enum table_phase from, str
 
 struct followed_table *table_set_find(const struct table_set *set, const char *name)
 {
-    for (size_t i = 0; set != NULL && i < set->n; i++)
-        if (strcasecmp(set->items[i].definition->name, name) == 0)
-            return &set->items[i];
+    for (size_t i = 0; set != NULL && i < set->n; i++) {
+        struct followed_table *t = &set->items[i];
+
+        if ((t->postgres != NULL ? strcmp : strcasecmp)(t->definition->name, name) == 0)
+            return t;
+    }
     return NULL;
 }
 
