@@ -1,10 +1,85 @@
 #include "tools/import/trust.h"
 
+#include "tools/import/report.h"
 #include "tools/import/text.h"
 
 /* The predefined roles act only through their members. */
 #define ORDINARY_ROLES \
     "(SELECT oid, rolname FROM pg_roles WHERE NOT rolsuper AND rolname !~ '^pg_')"
+#define SUPERUSERS "(SELECT oid FROM pg_roles WHERE rolsuper)"
+
+/* The queries below return descriptions and owners. Each takes the oid of a schema or table. */
+
+#define SCHEMA_CONTROL                                                             \
+    "SELECT 'controls schema ' || nspname, unnest(array_append(ARRAY(SELECT r.oid" \
+    " FROM " ORDINARY_ROLES                                                        \
+    " AS r WHERE has_schema_privilege(r.oid, n.oid, 'CREATE')), nspowner))"        \
+    " FROM pg_namespace n WHERE oid = %lld"
+
+#define SCHEMA_OBJECTS                                                                         \
+    "SELECT 'owns ' || name, owner FROM (SELECT relname, relowner, relnamespace FROM pg_class" \
+    " UNION ALL SELECT proname, proowner, pronamespace FROM pg_proc"                           \
+    " UNION ALL SELECT typname, typowner, typnamespace FROM pg_type"                           \
+    ") AS x (name, owner, namespace) WHERE namespace = %lld AND name ~ '%s'"
+
+#define WITH_PARTITIONS                          \
+    "WITH RECURSIVE t (id) AS (SELECT %lld::oid" \
+    " UNION ALL SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = id)"
+
+#define TABLE_CONTROL \
+    WITH_PARTITIONS " SELECT 'owns ' || relname, relowner FROM t JOIN pg_class c ON c.oid = id"
+
+/* A constant, the time, or the next id. */
+#define PLAIN_DEFAULT                                                        \
+    "^([-0-9.]+|[a-zA-Z_]+|'([^']|'')*'|nextval[(]'([^']|'')*'::regclass[)]" \
+    "|(now|gen_random_uuid|CURRENT_TIMESTAMP|LOCALTIMESTAMP)[(][0-6]?[)])"   \
+    "(::[a-zA-Z0-9_. ]+([(][0-9,]+[)][a-z ]*)?([[][]])?)?$"
+
+/* Built-in functions can do harm too, so any expression of the owner counts. */
+#define TABLE_CODE                                                                                \
+    WITH_PARTITIONS                                                                               \
+    " SELECT 'owns ' || relname || ', which ' || code, relowner FROM t JOIN pg_class c ON c.oid " \
+    "= id"                                                                                        \
+    " JOIN (SELECT oid, 'is not a table' FROM pg_class WHERE relkind NOT IN ('r', 'p')"           \
+    " UNION ALL SELECT conrelid, 'has a check' FROM pg_constraint WHERE contype = 'c'"            \
+    " UNION ALL SELECT tgrelid, 'has a trigger' FROM pg_trigger WHERE NOT tgisinternal"           \
+    " UNION ALL SELECT polrelid, 'has a policy' FROM pg_policy"                                   \
+    " UNION ALL SELECT indrelid, 'has an index with an expression' FROM pg_index"                 \
+    "  WHERE indexprs IS NOT NULL OR indpred IS NOT NULL"                                         \
+    " UNION ALL SELECT partrelid, 'is partitioned by an expression' FROM pg_partitioned_table"    \
+    "  WHERE partexprs IS NOT NULL"                                                               \
+    " UNION ALL SELECT adrelid, 'has a computed column or default' FROM pg_attrdef"               \
+    "  WHERE adrelid IN (TABLE t) AND pg_get_expr(adbin, adrelid) !~ $re$" PLAIN_DEFAULT "$re$"   \
+    ") AS x (relation, code) ON relation = id"
+
+#define ROUTINES                                                                                   \
+    "(SELECT 'pg_proc'::regclass::oid, oid, 'function ' || proname, proowner FROM pg_proc"         \
+    " UNION ALL SELECT 'pg_type'::regclass::oid, oid, 'domain ' || typname, typowner FROM pg_type" \
+    " WHERE typtype = 'd') AS x (class, id, name, owner)"
+
+/* An object uses what it depends on, and what its parts use. A foreign key runs no code of the
+ * table that it references. */
+#define TABLE_USES                                                                       \
+    "WITH RECURSIVE d AS MATERIALIZED (SELECT * FROM pg_depend"                          \
+    "  WHERE classid <> 'pg_constraint'::regclass"                                       \
+    "  OR objid NOT IN (SELECT oid FROM pg_constraint WHERE contype = 'f')),"            \
+    " edge (class, id, next_class, next_id) AS MATERIALIZED"                             \
+    "  (SELECT classid, objid, refclassid, refobjid FROM d UNION ALL"                    \
+    "  SELECT refclassid, refobjid, classid, objid FROM d WHERE deptype IN ('a', 'i'))," \
+    " used (class, id) AS (SELECT 'pg_class'::regclass::oid, %lld::oid"                  \
+    "  UNION SELECT next_class, next_id FROM used JOIN edge USING (class, id))"          \
+    " SELECT 'owns ' || name || ', which the table uses', owner"                         \
+    " FROM used JOIN " ROUTINES " USING (class, id)"
+
+enum verdict { VERDICT_REFUSE, VERDICT_WARN };
+
+struct audit {
+    struct mrd_conn *conn;
+    const struct import_options *options;
+    struct arena mem;
+    long long oid; /* of the schema or table */
+    bool is_superuser;
+};
 
 static enum status refuse(const struct import_options *o, const char *role, const char *relation,
                           struct err *err)
@@ -13,59 +88,77 @@ static enum status refuse(const struct import_options *o, const char *role, cons
                   "role %s %s, so a superuser's import could run its code", role, relation);
     if (o->action == ACTION_IMPORT)
         return err_hint(err, "Connect as that role, or choose a new --schema.");
-    return err_hint(err, "Connect as a member of that role for which ALTER ROLE has set "
-                         "session_replication_role = replica.");
+    return err_hint(err, "Connect as a new login for the move alone: a member of that role, with "
+                         "session_replication_role = replica set by ALTER ROLE.");
 }
 
-/* `objects` is a query for descriptions and owners. A role that is a member of an owner can act as
- * that owner. */
-static enum status check_owners(struct mrd_conn *c, const struct import_options *o,
-                                const char *objects, struct err *err)
+/* `lookup` is an expression for the oid. Returns ST_NOTFOUND if it is NULL. */
+static enum status begin_audit(struct audit *a, const char *lookup, struct err *err)
 {
     struct mrd_rows *rows;
     enum status st = destination_query(
-        c, &rows, err,
-        "SELECT rolname, description FROM (%s) AS o (description, owner) JOIN " ORDINARY_ROLES
-        " AS r ON pg_has_role(r.oid, owner, 'MEMBER') WHERE owner NOT IN (SELECT oid FROM pg_roles"
-        " WHERE rolsuper) AND (SELECT rolsuper FROM pg_roles WHERE rolname = session_user)"
-        " ORDER BY r.oid <> owner, 1, 2 LIMIT 1",
-        objects);
+        a->conn, &rows, err,
+        "SELECT (%s)::bigint, (SELECT rolsuper FROM pg_roles WHERE rolname = session_user)",
+        lookup);
 
-    if (st == ST_OK && mrd_next(rows) == MRD_OK)
-        st = refuse(o, mrd_get_text(rows, 0), mrd_get_text(rows, 1), err);
+    if (st == ST_OK && (mrd_next(rows) != MRD_OK || mrd_is_null(rows, 0)))
+        st = ST_NOTFOUND;
+    if (st == ST_OK) {
+        a->oid = mrd_get_int64(rows, 0);
+        a->is_superuser = mrd_get_bool(rows, 1);
+    }
     mrd_rows_close(rows);
     return st;
+}
+
+/* A role that is a member of an owner can act as that owner. */
+static enum status check_owners(struct audit *a, const char *objects, enum verdict verdict,
+                                struct err *err)
+{
+    struct mrd_rows *rows;
+    enum status st = destination_query(
+        a->conn, &rows, err,
+        "SELECT rolname, description FROM (%s) AS o (description, owner) JOIN " ORDINARY_ROLES
+        " AS r ON pg_has_role(r.oid, owner, 'MEMBER') WHERE owner NOT IN " SUPERUSERS
+        " ORDER BY r.oid <> owner, 1, 2 LIMIT 1",
+        objects);
+    bool is_found = st == ST_OK && mrd_next(rows) == MRD_OK;
+
+    if (is_found && verdict == VERDICT_REFUSE)
+        st = refuse(a->options, mrd_get_text(rows, 0), mrd_get_text(rows, 1), err);
+    else if (is_found)
+        report_line(stderr,
+                    "warning: role %s %s, and could add code that this superuser's import runs",
+                    mrd_get_text(rows, 0), mrd_get_text(rows, 1));
+    mrd_rows_close(rows);
+    return st;
+}
+
+/* A plain import is short, and earlier releases have allowed it. A move lasts for days. */
+static enum verdict verdict_on_control(const struct import_options *o)
+{
+    return o->action == ACTION_IMPORT ? VERDICT_WARN : VERDICT_REFUSE;
 }
 
 /* Checks the schema, and its objects whose names match a regular expression. */
 static enum status check_schema(struct mrd_conn *c, const struct import_options *o,
                                 const char *name, const char *pattern, struct err *err)
 {
-    int64_t oid = 0;
-    struct arena mem;
+    struct audit a = {.conn = c, .options = o};
     enum status st;
 
-    arena_init(&mem, 0);
-    TRY(destination_integer(c, &oid, err, "SELECT oid::bigint FROM pg_namespace WHERE nspname = %s",
-                            text_quoted(&mem, '\'', name)));
-    if (oid == 0)
-        TRY(ST_NOTFOUND);
-    TRY(check_owners(
-        c, o,
-        arena_printf(&mem,
-                     "WITH n AS (SELECT * FROM pg_namespace WHERE oid = %lld)"
-                     " SELECT 'controls schema ' || nspname, nspowner FROM n UNION ALL"
-                     " SELECT 'controls schema ' || nspname, r.oid FROM n, " ORDINARY_ROLES
-                     " AS r WHERE has_schema_privilege(r.oid, n.oid, 'CREATE')"
-                     " UNION ALL SELECT 'owns ' || name, owner FROM n, ("
-                     "SELECT relname, relowner, relnamespace FROM pg_class"
-                     " UNION ALL SELECT proname, proowner, pronamespace FROM pg_proc"
-                     " UNION ALL SELECT typname, typowner, typnamespace FROM pg_type"
-                     ") AS x (name, owner, namespace) WHERE namespace = n.oid AND name ~ '%s'",
-                     (long long)oid, pattern),
-        err));
+    arena_init(&a.mem, 0);
+    TRY(begin_audit(&a,
+                    arena_printf(&a.mem, "SELECT oid FROM pg_namespace WHERE nspname = %s",
+                                 text_quoted(&a.mem, '\'', name)),
+                    err));
+    if (!a.is_superuser)
+        goto out;
+    TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_CONTROL, a.oid), verdict_on_control(o), err));
+    TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_OBJECTS, a.oid, pattern), VERDICT_REFUSE,
+                     err));
 out:
-    arena_fini(&mem);
+    arena_fini(&a.mem);
     return st;
 }
 
@@ -88,11 +181,11 @@ enum status trust_check_source_owner(struct mrd_conn *c, const struct import_opt
     enum status st;
 
     arena_init(&mem, 0);
-    st = destination_integer(c, &is_refused, err,
-                             "SELECT 1 FROM pg_roles WHERE rolname = session_user AND rolsuper AND"
-                             " NOT EXISTS (SELECT FROM pg_roles WHERE rolsuper"
-                             " AND oid = to_regrole(quote_ident(%s)))",
-                             text_quoted(&mem, '\'', owner));
+    st =
+        destination_integer(c, &is_refused, err,
+                            "SELECT 1 FROM pg_roles WHERE rolname = session_user AND rolsuper"
+                            " AND coalesce(to_regrole(quote_ident(%s))::oid, 0) NOT IN " SUPERUSERS,
+                            text_quoted(&mem, '\'', owner));
     if (is_refused)
         st = refuse(o, owner, arena_printf(&mem, "owns %s at the source", object), err);
     arena_fini(&mem);
@@ -102,20 +195,25 @@ enum status trust_check_source_owner(struct mrd_conn *c, const struct import_opt
 enum status trust_check_table(struct mrd_conn *c, const struct import_options *o,
                               const char *sql_name, struct err *err)
 {
-    struct arena mem;
+    struct audit a = {.conn = c, .options = o};
+    int64_t has_routines = 0;
     enum status st;
 
-    arena_init(&mem, 0);
-    st = check_owners(
-        c, o,
-        arena_printf(&mem,
-                     "WITH RECURSIVE t (id) AS (SELECT %s::regclass::oid"
-                     " UNION ALL SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = id)"
-                     " SELECT 'owns ' || relname, relowner FROM t JOIN pg_class c ON c.oid = id"
-                     " UNION ALL SELECT 'owns the function of trigger ' || tgname, proowner FROM t"
-                     " JOIN pg_trigger ON tgrelid = id JOIN pg_proc p ON p.oid = tgfoid",
-                     text_quoted(&mem, '\'', sql_name)),
-        err);
-    arena_fini(&mem);
+    arena_init(&a.mem, 0);
+    TRY(begin_audit(
+        &a, arena_printf(&a.mem, "%s::regclass::oid", text_quoted(&a.mem, '\'', sql_name)), err));
+    if (!a.is_superuser)
+        goto out;
+    TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CONTROL, a.oid), verdict_on_control(o), err));
+    if (o->action == ACTION_IMPORT)
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CODE, a.oid), VERDICT_REFUSE, err));
+    /* Reading pg_depend is expensive. */
+    TRY(destination_integer(c, &has_routines, err,
+                            "SELECT 1 FROM " ROUTINES " WHERE owner NOT IN " SUPERUSERS
+                            " LIMIT 1"));
+    if (has_routines)
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_USES, a.oid), VERDICT_REFUSE, err));
+out:
+    arena_fini(&a.mem);
     return st;
 }

@@ -2,8 +2,9 @@
  * trust.h - keeps a superuser's import from running the code of an ordinary role.
  *
  * Checks, triggers and views run with the privileges of the session that uses them, and SET ROLE
- * does not confine them. The import finds its objects by name. So a superuser only uses objects
- * that no ordinary role can change or replace (invariant I9). The checks pass for every other user.
+ * does not confine them. So a superuser is refused an object that has an ordinary role's code
+ * (invariant I9). If such a role only controls an object, and could add code or replace it, a move
+ * is refused and a plain import prints a warning. The checks pass for every other user.
  * Thread: the connection's.
  */
 #ifndef MRD_TOOLS_IMPORT_TRUST_H
@@ -12,8 +13,8 @@
 #include "tools/import/destination.h"
 #include "tools/import/options.h"
 
-/* Refuses the schema of --schema if an ordinary role owns it, can create in it, or owns one of the
- * import's own objects in it. Returns ST_NOTFOUND if it does not exist. */
+/* Checks the schema of --schema, and the import's own objects in it. Returns ST_NOTFOUND if it does
+ * not exist. */
 enum status trust_check_schema(struct mrd_conn *c, const struct import_options *o, struct err *err);
 /* The same for a schema in which the import may use any object. */
 enum status trust_check_whole_schema(struct mrd_conn *c, const struct import_options *o,
@@ -21,7 +22,7 @@ enum status trust_check_whole_schema(struct mrd_conn *c, const struct import_opt
 /* Refuses to create a source's object if its owner is not a superuser in the destination. */
 enum status trust_check_source_owner(struct mrd_conn *c, const struct import_options *o,
                                      const char *owner, const char *object, struct err *err);
-/* Refuses a table if an ordinary role owns it, one of its partitions, or a trigger's function. */
+/* Checks a table, its partitions, and the functions and domains that they use. */
 enum status trust_check_table(struct mrd_conn *c, const struct import_options *o,
                               const char *sql_name, struct err *err);
 

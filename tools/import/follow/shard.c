@@ -173,8 +173,8 @@ enum status shard_open(struct shard *s, const struct adapter *adapter, const str
         return err->st;
     if (!is_replica &&
         destination_run(s->destination, err, "SET session_replication_role = replica") != ST_OK)
-        return err_hint(err, "Let a superuser run ALTER ROLE ... SET session_replication_role = "
-                             "replica for the user.");
+        return err_hint(err, "Create a login for the move alone, and as a superuser run ALTER ROLE "
+                             "... SET session_replication_role = replica for it.");
     return ST_OK;
 }
 
