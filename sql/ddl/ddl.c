@@ -1,4 +1,5 @@
 #include "sql/ddl/ddl.h"
+#include "sql/catalog/row_type.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -180,6 +181,20 @@ static enum status follow_logging(struct change *c, struct err *err)
     return st;
 }
 
+/* The function of an index may read a field of a table's row type. */
+static enum status check_changed_fields(const struct change *c, struct err *err)
+{
+    for (const struct touched *x = c->touched; x != NULL; x = x->next) {
+        const struct object *was = catalog_object_by_id(c->named, x->id);
+
+        if (was != NULL && x->now != NULL && x->now == ddl_latest(c, x->now) &&
+            row_type_common_fields(was, &(struct object){.table = x->now}) <
+                row_type_count_fields(was))
+            return ddl_check_meanings(c, was, err); /* it compares the whole change */
+    }
+    return ST_OK;
+}
+
 /* Each index of such a table is cut at each value that has a policy. */
 static bool has_placed_rows(const struct change *c)
 {
@@ -208,6 +223,8 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     if (o->env->stmt != NULL &&
         (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
         TRY(follow_logging(c, err));
+    if (o->env->stmt != NULL && o->env->stmt->kind == STMT_ALTER_TABLE)
+        TRY(check_changed_fields(c, err));
 out:
     watch_into(c->watch, watching);
     return st;

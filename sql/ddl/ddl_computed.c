@@ -6,6 +6,7 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -256,6 +257,15 @@ static bool may_fail(const struct change *c, const struct object *changed, const
             ddl_check_owner(c, catalog_object_by_id(c->named, t->id), NULL) != ST_OK);
 }
 
+static bool is_still_computed(const struct catalog *after, const struct table *t,
+                              const struct column *k)
+{
+    const struct table *now = catalog_table_by_id(after, t->id);
+    const struct column *same = now != NULL ? table_find_column(now, k->id) : NULL;
+
+    return same != NULL && (same->computed_sql != NULL || same->generated_sql != NULL);
+}
+
 /* The bodies of functions are texts, in which a name means whatever has that name today. */
 enum status ddl_check_meanings(const struct change *c, const struct object *changed,
                                struct err *err)
@@ -282,6 +292,8 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
                 continue;
             if (after == NULL)
                 TRY(ddl_catalog_so_far(c, &after, err));
+            if (!is_still_computed(after, t, k))
+                continue;
             is.catalog = after;
             is.env = &env;
             env.enums = &after->enums;
