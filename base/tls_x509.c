@@ -16,20 +16,49 @@ static enum status refuse(const char *path, const char *problem, struct err *err
                    "revocation list \"%s\" cannot be used: %s", path, problem);
 }
 
-/* Returns false if the file has no list, or one that is damaged. */
-static bool read_lists(BIO *file, struct tls_revocations *r)
+static bool read_der(struct bytes content, struct tls_revocations *r)
 {
-    char no_passphrase[] = "";
+    const unsigned char *at = content.ptr, *end = at + content.len;
     X509_CRL *list;
 
-    ERR_clear_error();
-    while ((list = PEM_read_bio_X509_CRL(file, NULL, NULL, no_passphrase)) != NULL)
+    while (at < end && (list = d2i_X509_CRL(NULL, &at, end - at)) != NULL)
         *ARRAY_PUSH(r) = list;
-    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
-        return false;
-    if (r->n == 0 && BIO_seek(file, 0) == 0 && (list = d2i_X509_CRL_bio(file, NULL)) != NULL)
+    return at == end;
+}
+
+/* OpenSSL skips what it does not recognize, such as an indented list, so the lists are counted. */
+static bool read_pem(struct bytes content, struct tls_revocations *r)
+{
+    static const char label[] = "X509 CRL-----"; /* of a list's first line and of its last */
+    BIO *text = BIO_new_mem_buf(content.ptr, (int)content.len);
+    char no_passphrase[] = "";
+    size_t n_labels = 0;
+    X509_CRL *list;
+
+    while (text != NULL && (list = PEM_read_bio_X509_CRL(text, NULL, NULL, no_passphrase)) != NULL)
         *ARRAY_PUSH(r) = list;
-    return r->n > 0;
+    BIO_free(text);
+    for (size_t i = 0; i < content.len; i++)
+        n_labels += bytes_starts(bytes_of(content.ptr + i, content.len - i), bytes_str(label));
+    return n_labels == 2 * r->n;
+}
+
+/* Returns false if the file has no list, or one that cannot be read. */
+static bool read_lists(BIO *file, struct tls_revocations *r)
+{
+    enum { CHUNK_BYTES = 4096, FILE_BYTES_MAX = 256 * 1024 * 1024 };
+    struct buf content = {0};
+    bool is_whole = false;
+    int n = 0;
+
+    while (content.len < FILE_BYTES_MAX &&
+           (n = BIO_read(file, buf_reserve(&content, CHUNK_BYTES), CHUNK_BYTES)) > 0)
+        content.len += (size_t)n;
+    if (n == 0 && content.len > 0) /* every list in DER form has a zero byte */
+        is_whole = memchr(content.ptr, 0, content.len) != NULL ? read_der(buf_bytes(&content), r)
+                                                               : read_pem(buf_bytes(&content), r);
+    buf_fini(&content);
+    return is_whole && r->n > 0;
 }
 
 /* The list of another CA would revoke nothing, without a word. */

@@ -120,6 +120,12 @@ static enum status set_servers(const char *const o[static HBA_OPTIONS], struct a
     for (const char *name; (name = strsep(&rest, " ")) != NULL;)
         if (*name != '\0')
             name_list_add(&d->servers, name, mem);
+    for (size_t i = 0; i < d->servers.n; i++) {
+        const char *colon = strchr(d->servers.names[i], ':');
+
+        if (colon != NULL && strchr(colon + 1, ':') == NULL) /* an IPv6 address has several */
+            return invalid(err, "ldapserver cannot have a port; use ldapport");
+    }
     if (d->servers.n == 0)
         return invalid(err, "authentication method \"ldap\" requires argument \"ldapserver\" to "
                             "be set");

@@ -245,6 +245,11 @@ static const char *parse_option(struct parser *p, const char *text)
     if (p->rule.options[HBA_LDAPBINDPASSWD] != NULL && (*value == '\0' || i == HBA_OPTIONS))
         return "invalid authentication option after ldapbindpasswd; quote a value that contains "
                "a blank or a comma";
+    /* It may also be a password without its option, as in a file for @. */
+    if (p->rule.method == HBA_LDAP && i == HBA_OPTIONS &&
+        (*value == '\0' || !bytes_starts(bytes_str(name), bytes_str("ldap")) ||
+         name[strspn(name, "abcdefghijklmnopqrstuvwxyz")] != '\0'))
+        return "invalid authentication option; a password needs the form ldapbindpasswd=VALUE";
     if (*value++ == '\0')
         return arena_printf(p->mem, "authentication option not in name=value format: %s", name);
     if (i == HBA_OPTIONS)

@@ -65,15 +65,25 @@ static bool parse_public_key(const json_t *object, struct arena *mem, struct pub
     return false;
 }
 
+static bool may_verify(const json_t *object)
+{
+    const json_t *operations = json_object_get(object, "key_ops");
+    const char *use = text_member(object, "use");
+    bool is_listed = operations == NULL;
+
+    for (size_t i = 0; i < json_array_size(operations); i++)
+        is_listed |= same_text(json_string_value(json_array_get(operations, i)), "verify");
+    return is_listed && (use == NULL || strcmp(use, "sig") == 0);
+}
+
 /* Keys of other kinds and for other uses are skipped, as the standard demands. */
 static void add_key(const json_t *object, struct arena *mem, struct jwk_set *set)
 {
     const char *id = text_member(object, "kid"), *algorithm = text_member(object, "alg");
-    const char *use = text_member(object, "use");
     struct jwk key = {.id = id != NULL ? arena_strdup(mem, id) : NULL,
                       .algorithm = algorithm != NULL ? arena_strdup(mem, algorithm) : NULL};
 
-    if ((use != NULL && strcmp(use, "sig") != 0) || !parse_public_key(object, mem, &key.key))
+    if (!may_verify(object) || !parse_public_key(object, mem, &key.key))
         return;
     ARENA_EXTEND(mem, set->keys, set->n);
     set->keys[set->n++] = key;

@@ -95,6 +95,8 @@ static const char *warning_for(const struct login_rules *r, const struct hba_rul
         return "hostssl record cannot match because SSL is disabled";
     if (rule->type == HBA_HOSTGSSENC)
         return "hostgssenc record cannot match because GSSAPI is not supported by this build";
+    if (rule->databases.n == 0 || rule->users.n == 0)
+        return "the rule cannot match because a file of names is empty";
     if (lacks_map(r, rule->options[HBA_MAP]) || lacks_map(r, rule->options[HBA_GROUPMAP]))
         return "the rule names a map that has no line in --ident-file";
     return NULL;
