@@ -209,7 +209,7 @@ enum status login_await_verdict(struct logins *l, struct login_attempt *a, const
     if (fault == NULL)
         login_log_refused(l, a, "too_many_failures", NULL);
     (void)err_set(err, ST_RETRY, SQLSTATE_TOO_MANY_CONNECTIONS,
-                  "too many failed logins for user \"%s\" from this address", a->user);
+                  "too many failed logins for user \"%.63s\" from this address", a->user);
     return err_hint(err, "Try again in a few seconds.");
 }
 
@@ -236,7 +236,7 @@ static enum status judge_password(struct logins *l, struct login_attempt *a, con
     if (st != ST_OK || fault == NULL)
         return st;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_PASSWORD,
-                   "password authentication failed for user \"%s\"", a->user);
+                   "password authentication failed for user \"%.63s\"", a->user);
 }
 
 enum status login_check_clear_password(struct logins *l, struct login_attempt *a, struct err *err)
@@ -275,5 +275,5 @@ enum status login_check_role(struct logins *l, struct login_attempt *a, struct e
         return ST_OK;
     login_log_refused(l, a, "no_login", NULL);
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION,
-                   "role \"%s\" is not permitted to log in", a->role);
+                   "role \"%.63s\" is not permitted to log in", a->role);
 }

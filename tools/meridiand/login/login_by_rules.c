@@ -29,7 +29,8 @@ static enum status refuse(const struct check *c, const char *reason, const char 
 
 static const char *failure_text(const struct check *c, const char *method)
 {
-    return arena_printf(c->a->mem, "%s authentication failed for user \"%s\"", method, c->a->user);
+    return arena_printf(c->a->mem, "%s authentication failed for user \"%.63s\"", method,
+                        c->a->user);
 }
 
 static enum status find_role_by(struct check *c, int64_t deadline_mono_ns, struct err *err)
@@ -122,7 +123,7 @@ static enum status refuse_connection(const struct check *c, struct err *err)
                         sizeof host);
     return refuse(
         c, c->rule == NULL ? "no_rule" : "rejected",
-        arena_printf(c->a->mem, "%s for host \"%s\", user \"%s\", database \"%s\", %s",
+        arena_printf(c->a->mem, "%s for host \"%s\", user \"%.63s\", database \"%s\", %s",
                      c->rule == NULL ? "no pg_hba.conf entry" : "pg_hba.conf rejects connection",
                      host, c->a->user, c->a->database,
                      c->a->uses_tls ? "SSL encryption" : "no encryption"),
@@ -293,8 +294,8 @@ static enum status require_role(struct check *c, struct err *err)
     }
     TRY(find_role(c, err));
     if (a->login.role == 0)
-        st = refuse(c, "unknown_role", arena_printf(a->mem, "role \"%s\" does not exist", a->role),
-                    err);
+        st = refuse(c, "unknown_role",
+                    arena_printf(a->mem, "role \"%.63s\" does not exist", a->role), err);
 out:
     return st;
 }
