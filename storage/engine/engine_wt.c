@@ -98,6 +98,7 @@ struct wt_engine {
     _Atomic int64_t look_at_ns; /* when to look at the cache again */
     _Atomic int64_t cold_mono;  /* when the disk was last read, or the cache was short of room */
     atomic_bool is_tight;
+    struct wt_stall stall;
     atomic_bool in_checkpoint;
     atomic_bool has_written_data; /* since it was opened */
     atomic_ullong syncs, checkpoints;
@@ -221,29 +222,15 @@ static void look_at_cache(struct wt_engine *e, int64_t now)
     pthread_mutex_unlock(&e->look_mu);
 }
 
-/* Until every snapshot that is open now has ended, or the time is up: its holder may be waiting for us. */
-static void let_snapshots_end(struct wt_engine *e, int64_t now)
-{
-    const struct timespec pause = {.tv_nsec = NS_PER_MS / 10};
-
-    for (int i = 0; i < ENGINE_SESSIONS_MAX; i++) {
-        const struct wt_session *s = &e->readers.sessions[i];
-        uint64_t turn = atomic_load(&s->n_turns);
-
-        while (turn % 2 == 1 && atomic_load(&s->n_turns) == turn &&
-               mono_now() < now + SNAPSHOT_WAIT_NS)
-            nanosleep(&pause, NULL);
-    }
-}
-
 static void make_room(struct wt_engine *e)
 {
     int64_t now = mono_now();
 
     if (now >= atomic_load_explicit(&e->look_at_ns, memory_order_relaxed))
         look_at_cache(e, now);
-    if (atomic_load_explicit(&e->is_tight, memory_order_relaxed))
-        let_snapshots_end(e, now);
+    if (atomic_load_explicit(&e->is_tight, memory_order_relaxed) ||
+        wt_is_stalled(e->readers.sessions, &e->stall))
+        wt_await_snapshots(e->readers.sessions, now + SNAPSHOT_WAIT_NS, &e->stall);
 }
 
 static enum status wt_apply(struct engine *base, const struct engine_batch *batch,

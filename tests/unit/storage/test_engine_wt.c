@@ -386,11 +386,24 @@ static void *checkpoint_again_and_again(void *arg)
     return NULL;
 }
 
+/* Stands for a reader that gets no processor in the middle of a slice. */
+static void *stall_and_scan(void *arg)
+{
+    struct churn *c = arg;
+    struct engine_cursor *cursor;
+
+    if (engine_cursor_open(c->e, ENGINE_DATA, &cursor, NULL) != ST_OK)
+        abort();
+    usleep(1500 * 1000);
+    engine_cursor_close(cursor);
+    return scan_again_and_again(c);
+}
+
 /* The smallest cache there is. On a busy machine a reader may lose the processor in the middle of a slice,
  * and writers that did not wait for it would fill the cache with what its snapshot keeps there. */
-static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
+static void churn_beside(void *(*read)(void *arg), const char *dir)
 {
-    struct engine_options opts = {.dir = *state, .cache_bytes = 32 << 20};
+    struct engine_options opts = {.dir = dir, .cache_bytes = 32 << 20};
     struct churn churn = {0};
     struct engine_stats stats;
     struct rng rng;
@@ -400,7 +413,7 @@ static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
     rng_seed(&rng, 3);
     assert_int_equal(engine_wt_open(&opts, &churn.e, NULL), ST_OK);
     assert_int_equal(mvcc_enable_heads(churn.e, NULL), ST_OK);
-    pthread_create(&reader, NULL, scan_again_and_again, &churn);
+    pthread_create(&reader, NULL, read, &churn);
     pthread_create(&checkpointer, NULL, checkpoint_again_and_again, &churn);
     for (int n = 0; n < 2000; n++) { /* some 40 MB */
         struct engine_txn *x;
@@ -424,6 +437,16 @@ static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
     assert_true(stats.cache_bytes > 0); /* statistics are on at all */
     assert_true(churn.n_rows > 0);
     engine_close(churn.e);
+}
+
+static void churn_beyond_the_cache_leaves_lookaside_alone(void **state)
+{
+    churn_beside(scan_again_and_again, *state);
+}
+
+static void stalled_reader_leaves_lookaside_alone(void **state)
+{
+    churn_beside(stall_and_scan, *state);
 }
 
 /* Beside a checkpoint the writes of a commit are run in another order. */
@@ -551,9 +574,12 @@ int main(int argc, char **argv)
         TEST(full_disk_is_met_by_the_reserve),
         TEST(last_write_of_a_key_counts_beside_checkpoints),
         TEST(churn_beyond_the_cache_leaves_lookaside_alone),
+        TEST(stalled_reader_leaves_lookaside_alone),
     };
 
     if (argc == 4)
         return child(argv[1], (uint32_t)strtoul(argv[2], NULL, 10), (int)strtol(argv[3], NULL, 10));
+    if (argc == 2)
+        cmocka_set_test_filter(argv[1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
