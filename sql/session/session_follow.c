@@ -337,12 +337,24 @@ static const struct object *find_outdated_table(const struct session *s, const s
     return NULL;
 }
 
+/* Returns whether a role other than a superuser may have put code into this new or altered object,
+ * or under a name in it. A trigger needs only a privilege on its table. */
+static bool may_bring_untrusted_code(const struct catalog *c, const struct object *o)
+{
+    if (o->kind == OBJECT_SCHEMA || o->kind == OBJECT_TRIGGER)
+        return true;
+    return (o->kind == OBJECT_TABLE || o->kind == OBJECT_VIEW || o->kind == OBJECT_FUNCTION ||
+            object_is_type(o)) &&
+           o->owner != 0 && !roles_is_superuser(c, o->owner);
+}
+
 /* Returns the first object whose change ends the block, or NULL. */
 static const struct object *find_conflict(struct session *s, const struct catalog *is)
 {
     const struct catalog *was = without_own(s);
     size_t n = shared_objects(was), m = shared_objects(is), i = 0, k = 0;
     bool loose = is_tied_by_writes_only(s);
+    bool is_wary = strcmp(settings_get(s->settings, "abort_on_untrusted_ddl", NULL), "on") == 0;
     struct ids reach = gather_used(s, loose ? USE_LOCK : USE_READ);
     /* A cursor, or a statement that waits for a lock, may still hold values that it has read. */
     struct ids typed =
@@ -363,7 +375,7 @@ static const struct object *find_conflict(struct session *s, const struct catalo
         k += b != NULL;
         if (a != NULL && b != NULL && object_is_unchanged(a, b))
             continue;
-        if (renames_written(s, a, b) ||
+        if (renames_written(s, a, b) || (is_wary && b != NULL && may_bring_untrusted_code(is, b)) ||
             (matters(s, &reach, &typed, a != NULL ? a : b) && !absorbs(s, a, b)))
             conflict = a != NULL ? a : b;
     }

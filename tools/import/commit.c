@@ -5,6 +5,7 @@
 #include "tools/import/error.h"
 #include "tools/import/journal.h"
 #include "tools/import/text.h"
+#include "tools/import/trust.h"
 
 struct commit {
     const struct import_plan *plan;
@@ -167,9 +168,9 @@ enum status commit_batch(struct mrd_conn *conn, const struct import_plan *p, str
     struct commit c = {.plan = p, .batch = b, .rejects_allowed = rejects_allowed};
     enum status st;
 
-    st = destination_transaction(conn, write_batch, &c, err);
+    st = trust_transaction(conn, p, t, write_batch, &c, err);
     if (st == ST_ABORT)
-        st = destination_transaction(conn, write_batch, &c, err);
+        st = trust_transaction(conn, p, t, write_batch, &c, err);
     if (st != ST_OK && err->context[0] == '\0')
         (void)err_context(err, "table %s", t->name);
     *out = c.result;

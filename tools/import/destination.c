@@ -163,6 +163,7 @@ struct transaction {
     destination_work work;
     void *arg;
     struct err *err;
+    struct mrd_txn_options options;
     enum status st; /* of the last call of `work` */
 };
 
@@ -183,13 +184,22 @@ static enum status attempt_transaction(struct mrd_conn *c, void *arg, struct err
     enum mrd_status result;
 
     t->st = ST_OK;
-    result = mrd_transaction(c, NULL, run_work, t);
+    result = mrd_transaction(c, &t->options, run_work, t);
     return t->st != ST_OK ? t->st : destination_status(c, result, err);
 }
 
 enum status destination_transaction(struct mrd_conn *c, destination_work work, void *arg,
                                     struct err *err)
 {
-    return destination_retry(c, attempt_transaction, &(struct transaction){work, arg, err, ST_OK},
-                             err);
+    struct transaction t = {.work = work, .arg = arg, .err = err};
+
+    return destination_retry(c, attempt_transaction, &t, err);
+}
+
+enum status destination_snapshot(struct mrd_conn *c, destination_work work, void *arg,
+                                 struct err *err)
+{
+    struct transaction t = {.work = work, .arg = arg, .err = err, .options.read_only = true};
+
+    return destination_retry(c, attempt_transaction, &t, err);
 }

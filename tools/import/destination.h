@@ -37,5 +37,8 @@ enum status destination_retry(struct mrd_conn *c, destination_work work, void *a
 /* The same with each attempt in a transaction. */
 enum status destination_transaction(struct mrd_conn *c, destination_work work, void *arg,
                                     struct err *err);
+/* The same in a read-only transaction. */
+enum status destination_snapshot(struct mrd_conn *c, destination_work work, void *arg,
+                                 struct err *err);
 
 #endif

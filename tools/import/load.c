@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "tools/import/commit.h"
 #include "tools/import/journal.h"
+#include "tools/import/trust.h"
 #include "tools/import/workers.h"
 
 /* A reader, which workers take turns at: one converts a batch while the others commit theirs. */
@@ -48,7 +49,8 @@ static enum status handle_batch(struct mrd_conn *c, struct pass *pass, struct ba
     enum status st;
 
     if (pass->only_compares)
-        st = destination_retry(c, compare_batch, &(struct comparison){pass->plan, b}, err);
+        st = trust_read(c, pass->plan, b->stream->table, compare_batch,
+                        &(struct comparison){pass->plan, b}, err);
     else
         st = commit_batch(c, pass->plan, b, rejects_allowed, &result, err);
     if (st == ST_OK && !result.was_recorded) {

@@ -90,6 +90,7 @@ struct import_plan {
     } streams; /* those of one source are adjacent */
     struct strings notes;
     bool loses_meaning; /* a default or a constraint is not translated */
+    bool is_exposed;    /* an ordinary role could add code to what a superuser imports into */
 };
 
 /* Reads and merges the definitions of all sources. Needs import_plan_fini() even if it fails. */

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "tools/import/journal.h"
 #include "tools/import/text.h"
+#include "tools/import/trust.h"
 #include "tools/import/verify.h"
 
 enum { REJECTS_SHOWN = 10 };
@@ -116,7 +117,7 @@ enum status report_result(struct mrd_conn *c, const struct import_plan *p, struc
         struct rejects r = {p, p->tables.items[i]};
 
         n_rejected += r.table->n_rejected;
-        if (r.table->n_rejected > 0 && destination_retry(c, print_rejects, &r, err) != ST_OK)
+        if (r.table->n_rejected > 0 && trust_read(c, p, r.table, print_rejects, &r, err) != ST_OK)
             return err->st;
     }
     print_totals(p);

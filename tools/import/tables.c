@@ -47,6 +47,8 @@ static enum status create_table(struct mrd_conn *c, void *arg, struct err *err)
 
     if (st == ST_OK && !exists)
         st = destination_run(c, err, "%s", s->table->create_sql);
+    if (st == ST_OK)
+        st = trust_note_exposure(c, s->plan, s->table, err);
     return st == ST_OK ? trust_check_table(c, s->plan->options, s->table->sql_name, err) : st;
 }
 
@@ -152,7 +154,7 @@ static enum status prepare_table(struct mrd_conn *c, struct import_plan *p, stru
 
     if (tables_create(c, p, t, err) != ST_OK || tables_describe(c, p, t, err) != ST_OK ||
         (p->options->action == ACTION_IMPORT &&
-         destination_transaction(c, register_table, &s, err) != ST_OK))
+         trust_transaction(c, p, t, register_table, &s, err) != ST_OK))
         return err_context(err, "table %s", t->name);
     return ST_OK;
 }
@@ -282,7 +284,7 @@ static enum status finish_table(struct mrd_conn *c, struct import_plan *p, struc
 
     /* A cutover has advanced the sequences, and the application is using them. */
     if (p->options->action == ACTION_IMPORT)
-        TRY(destination_retry(c, advance_sequences, &s, err));
+        TRY(trust_transaction(c, p, t, advance_sequences, &s, err));
     TRY(destination_retry(c, analyze, &s, err));
     TRY(add_foreign_keys(c, &s, io_n_failed, err));
 out:

@@ -22,6 +22,13 @@
     " UNION ALL SELECT typname, typowner, typnamespace FROM pg_type"                           \
     ") AS x (name, owner, namespace) WHERE namespace = %lld AND name ~ '%s'"
 
+/* The import makes no triggers on its own tables, but default privileges may let other roles. */
+#define JOURNAL_TRIGGERS                                                                \
+    "SELECT 'can create the trigger of ' || relname, r.oid FROM pg_trigger"             \
+    " JOIN pg_class c ON c.oid = tgrelid, " ORDINARY_ROLES " AS r"                      \
+    " WHERE relnamespace = %lld AND relname ~ '^meridian_import_' AND NOT tgisinternal" \
+    " AND has_table_privilege(r.oid, c.oid, 'TRIGGER')"
+
 #define WITH_PARTITIONS                          \
     "WITH RECURSIVE t (id) AS (SELECT %lld::oid" \
     " UNION ALL SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = id)"
@@ -71,7 +78,22 @@
     " SELECT 'owns ' || name || ', which the table uses', owner"                         \
     " FROM used JOIN " ROUTINES " USING (class, id)"
 
-enum verdict { VERDICT_REFUSE, VERDICT_WARN };
+/* A database's owner could replace the whole database. The owner of a table holds all privileges
+ * on it, or can grant them to itself. */
+#define EXPOSURE                                                                    \
+    WITH_PARTITIONS                                                                 \
+    ", n AS (SELECT n.oid, nspowner FROM pg_namespace n"                            \
+    "  JOIN pg_class c ON relnamespace = n.oid WHERE c.oid = %lld),"                \
+    " used AS (SELECT oid, relowner FROM pg_class WHERE oid IN (TABLE t)"           \
+    "  OR (relnamespace = (SELECT oid FROM n) AND relname ~ '^meridian_import_'))," \
+    " owners (owner) AS (SELECT relowner FROM used UNION SELECT nspowner FROM n"    \
+    "  UNION SELECT datdba FROM pg_database WHERE datname = current_database())"    \
+    " SELECT 1 FROM " ORDINARY_ROLES " AS r"                                        \
+    " WHERE has_schema_privilege(r.oid, (SELECT oid FROM n), 'CREATE')"             \
+    " OR EXISTS (SELECT FROM owners WHERE pg_has_role(r.oid, owner, 'MEMBER'))"     \
+    " OR EXISTS (SELECT FROM used WHERE has_table_privilege(r.oid, used.oid, 'TRIGGER')) LIMIT 1"
+
+#define GUARD_SETTING "'abort_on_untrusted_ddl'"
 
 struct audit {
     struct mrd_conn *conn;
@@ -111,9 +133,14 @@ static enum status begin_audit(struct audit *a, const char *lookup, struct err *
     return st;
 }
 
+static enum status begin_table_audit(struct audit *a, const char *sql_name, struct err *err)
+{
+    return begin_audit(
+        a, arena_printf(&a->mem, "%s::regclass::oid", text_quoted(&a->mem, '\'', sql_name)), err);
+}
+
 /* A role that is a member of an owner can act as that owner. */
-static enum status check_owners(struct audit *a, const char *objects, enum verdict verdict,
-                                struct err *err)
+static enum status check_owners(struct audit *a, const char *objects, struct err *err)
 {
     struct mrd_rows *rows;
     enum status st = destination_query(
@@ -122,22 +149,11 @@ static enum status check_owners(struct audit *a, const char *objects, enum verdi
         " AS r ON pg_has_role(r.oid, owner, 'MEMBER') WHERE owner NOT IN " SUPERUSERS
         " ORDER BY r.oid <> owner, 1, 2 LIMIT 1",
         objects);
-    bool is_found = st == ST_OK && mrd_next(rows) == MRD_OK;
 
-    if (is_found && verdict == VERDICT_REFUSE)
+    if (st == ST_OK && mrd_next(rows) == MRD_OK)
         st = refuse(a->options, mrd_get_text(rows, 0), mrd_get_text(rows, 1), err);
-    else if (is_found)
-        report_line(stderr,
-                    "warning: role %s %s, and could add code that this superuser's import runs",
-                    mrd_get_text(rows, 0), mrd_get_text(rows, 1));
     mrd_rows_close(rows);
     return st;
-}
-
-/* A plain import is short, and earlier releases have allowed it. A move lasts for days. */
-static enum verdict verdict_on_control(const struct import_options *o)
-{
-    return o->action == ACTION_IMPORT ? VERDICT_WARN : VERDICT_REFUSE;
 }
 
 /* Checks the schema, and its objects whose names match a regular expression. */
@@ -154,9 +170,11 @@ static enum status check_schema(struct mrd_conn *c, const struct import_options 
                     err));
     if (!a.is_superuser)
         goto out;
-    TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_CONTROL, a.oid), verdict_on_control(o), err));
-    TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_OBJECTS, a.oid, pattern), VERDICT_REFUSE,
-                     err));
+    if (o->action == ACTION_IMPORT)
+        TRY(check_owners(&a, arena_printf(&a.mem, JOURNAL_TRIGGERS, a.oid), err));
+    else
+        TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_CONTROL, a.oid), err));
+    TRY(check_owners(&a, arena_printf(&a.mem, SCHEMA_OBJECTS, a.oid, pattern), err));
 out:
     arena_fini(&a.mem);
     return st;
@@ -200,20 +218,90 @@ enum status trust_check_table(struct mrd_conn *c, const struct import_options *o
     enum status st;
 
     arena_init(&a.mem, 0);
-    TRY(begin_audit(
-        &a, arena_printf(&a.mem, "%s::regclass::oid", text_quoted(&a.mem, '\'', sql_name)), err));
+    TRY(begin_table_audit(&a, sql_name, err));
     if (!a.is_superuser)
         goto out;
-    TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CONTROL, a.oid), verdict_on_control(o), err));
     if (o->action == ACTION_IMPORT)
-        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CODE, a.oid), VERDICT_REFUSE, err));
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CODE, a.oid), err));
+    else
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CONTROL, a.oid), err));
     /* Reading pg_depend is expensive. */
     TRY(destination_integer(c, &has_routines, err,
                             "SELECT 1 FROM " ROUTINES " WHERE owner NOT IN " SUPERUSERS
                             " LIMIT 1"));
     if (has_routines)
-        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_USES, a.oid), VERDICT_REFUSE, err));
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_USES, a.oid), err));
 out:
     arena_fini(&a.mem);
     return st;
+}
+
+enum status trust_note_exposure(struct mrd_conn *c, struct import_plan *p,
+                                const struct target_table *t, struct err *err)
+{
+    struct audit a = {.conn = c, .options = p->options};
+    int64_t is_exposed = 0, can_guard = 0;
+    enum status st;
+
+    if (p->is_exposed || p->options->action != ACTION_IMPORT)
+        return ST_OK;
+    arena_init(&a.mem, 0);
+    TRY(begin_table_audit(&a, t->sql_name, err));
+    if (a.is_superuser)
+        TRY(destination_integer(c, &is_exposed, err, EXPOSURE, a.oid, a.oid));
+    if (!is_exposed)
+        goto out;
+    TRY(destination_integer(c, &can_guard, err,
+                            "SELECT 1 FROM pg_settings WHERE name = " GUARD_SETTING));
+    if (!can_guard)
+        report_line(stderr,
+                    "warning: an ordinary role could add code to table %s, and this "
+                    "release of the server cannot keep a superuser's import from running it",
+                    t->name);
+    p->is_exposed = true;
+out:
+    arena_fini(&a.mem);
+    return st;
+}
+
+struct guarded {
+    const struct import_plan *plan;
+    const struct target_table *table;
+    destination_work work;
+    void *arg;
+};
+
+/* A transaction follows the schema changes of others, so the checks alone would leave a gap. */
+static enum status run_guarded(struct mrd_conn *c, void *arg, struct err *err)
+{
+    const struct guarded *g = arg;
+    const struct import_options *o = g->plan->options;
+    enum status st;
+
+    TRY(destination_run(
+        c, err,
+        "SELECT set_config(name, 'on', true) FROM pg_settings WHERE name = " GUARD_SETTING));
+    TRY(trust_check_table(c, o, g->table->sql_name, err)); /* it fails if the schema is gone */
+    TRY(trust_check_schema(c, o, err));
+    TRY(g->work(c, g->arg, err));
+out:
+    return st;
+}
+
+enum status trust_transaction(struct mrd_conn *c, const struct import_plan *p,
+                              const struct target_table *t, destination_work work, void *arg,
+                              struct err *err)
+{
+    if (!p->is_exposed)
+        return destination_transaction(c, work, arg, err);
+    return destination_transaction(c, run_guarded, &(struct guarded){p, t, work, arg}, err);
+}
+
+enum status trust_read(struct mrd_conn *c, const struct import_plan *p,
+                       const struct target_table *t, destination_work work, void *arg,
+                       struct err *err)
+{
+    if (!p->is_exposed)
+        return destination_retry(c, work, arg, err);
+    return destination_snapshot(c, run_guarded, &(struct guarded){p, t, work, arg}, err);
 }

@@ -3,6 +3,7 @@
 #include "tools/import/error.h"
 #include "tools/import/journal.h"
 #include "tools/import/text.h"
+#include "tools/import/trust.h"
 #include "tools/import/workers.h"
 
 struct verification {
@@ -83,7 +84,7 @@ static enum status work(struct mrd_conn *c, void *arg, struct err *err)
 
     while (st == ST_OK && !v->workers.stop && (i = v->next_table++) < v->plan->tables.n) {
         scan.table = v->plan->tables.items[i];
-        st = destination_retry(c, scan_table, &scan, err);
+        st = trust_read(c, v->plan, scan.table, scan_table, &scan, err);
         if (st != ST_OK && err->context[0] == '\0')
             (void)err_context(err, "table %s", scan.table->name);
     }
