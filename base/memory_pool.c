@@ -115,6 +115,12 @@ bool memory_pool_is_short(const struct memory_pool *pool)
     return metric_get(pool->used) > (int64_t)(pool->limit - pool->limit / SPILL_PARTS);
 }
 
+void memory_pool_charge_to(struct memory_pool *pool, size_t bytes)
+{
+    if (pool != NULL)
+        metric_add(pool->used, (int64_t)bytes);
+}
+
 bool memory_pool_is_attached(void)
 {
     return this_thread()->pool != NULL;

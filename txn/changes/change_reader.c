@@ -69,7 +69,8 @@ struct change_reader *change_reader_open(struct txn_space *s, tstamp after)
     r->group = async_group_new();
     r->batch = call_batch_new(s, CALL_BATCH_FIRST);
     arena_init(&r->mem, 0);
-    arena_init(&r->large, 0);
+    /* Only an arena with a budget is refused memory that the node lacks. This one is ample. */
+    arena_init(&r->large, 4 * (size_t)LARGE_VALUE_MAX_BYTES);
     return r;
 }
 

@@ -2,11 +2,15 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/memory_pool.h"
 #include "base/mutant.h"
 #include "sql/changes/replication/pgoutput.h"
 #include "sql/changes/replication/ticks.h"
 
-enum { BUFFER_KEEP_BYTES = 256 * 1024 };
+enum {
+    BUFFER_KEEP_BYTES = 256 * 1024,
+    MESSAGE_COPIES = 2 /* the decoder's and the connection's */
+};
 
 struct queued {
     tstamp lsn;
@@ -29,6 +33,7 @@ struct decoder {
     uint64_t n_changes; /* of that transaction so far */
     /* The messages of one change. */
     struct buf bytes;
+    struct memory_charge charge; /* for `bytes`, while that is large */
     struct {
         ARRAY_OF(struct queued)
     } queue;
@@ -64,6 +69,7 @@ void decoder_close(struct decoder *d)
     apply_order_close(d->changes);
     arena_fini(&d->mem);
     buf_fini(&d->bytes);
+    memory_charge_set(&d->charge, 0);
     ARRAY_FINI(&d->queue);
     ARRAY_FINI(&d->described);
     last_catalogs_clear(&d->dropped);
@@ -131,6 +137,8 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
     enum status st;
 
     ASSERT(c->ts > d->position);
+    if (!memory_pool_admits(0, MESSAGE_COPIES * (c->old_value.len + c->new_value.len)))
+        return memory_pool_refuse(err);
     for (size_t i = 0; i < c->n_tables; i++) {
         const struct object *stored = catalog_object_by_id(c->catalog, c->tables[i]->id);
         const struct object earlier = object_of_table(c->tables[i]);
@@ -151,6 +159,8 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
         describe(d, c, c->tables[i]);
     TRY(pgoutput_change(&d->format, &d->bytes, c, err));
     end_message(d, tick_change_lsn(d->tick, MUTATED(lsn_shared) ? 0 : d->n_changes++));
+    if (d->bytes.cap > BUFFER_KEEP_BYTES)
+        memory_charge_set(&d->charge, d->bytes.len);
 out:
     return st;
 }
@@ -182,6 +192,7 @@ static enum status refill(struct decoder *d, tstamp through, struct err *err)
     if (d->bytes.cap > BUFFER_KEEP_BYTES)
         buf_fini(&d->bytes);
     buf_reset(&d->bytes);
+    memory_charge_set(&d->charge, 0);
     arena_reset(&d->mem);
     d->queue.n = d->n_returned = 0;
     if (!in_transaction && through <= d->position)

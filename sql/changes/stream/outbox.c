@@ -7,10 +7,12 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "base/memory_pressure.h"
 
 struct message {
     struct notification n; /* points into text */
     size_t size;
+    struct memory_pool *pool; /* that it is charged to, or NULL */
     char text[];
 };
 
@@ -27,6 +29,12 @@ struct outbox {
     _Atomic bool signalled; /* fd is readable */
     struct err failure;     /* st is ST_OK until outbox_fail() */
 };
+
+static void free_message(struct message *m)
+{
+    memory_pool_release(m->pool, OUTBOX_COPIES * m->size);
+    free(m);
+}
 
 struct outbox *outbox_new(int event_fd_take)
 {
@@ -49,7 +57,7 @@ void outbox_unref(struct outbox *o)
     if (o == NULL || atomic_fetch_sub(&o->refs, 1) > 1)
         return;
     for (size_t i = 0; i < o->queue.n; i++)
-        free(o->queue.items[i]);
+        free_message(o->queue.items[i]);
     ARRAY_FINI(&o->queue);
     pthread_mutex_destroy(&o->mu);
     (void)close(o->fd); /* nothing is buffered in it */
@@ -64,6 +72,11 @@ static void signal_locked(struct outbox *o)
 
 void outbox_post(struct outbox *o, const struct notification *n)
 {
+    outbox_post_charged(o, n, NULL);
+}
+
+void outbox_post_charged(struct outbox *o, const struct notification *n, struct memory_pool *pool)
+{
     size_t channel_size = strlen(n->channel) + 1;
     size_t size = sizeof(struct message) + channel_size + n->payload.len + 1;
     struct message *m = xmalloc(size);
@@ -75,6 +88,8 @@ void outbox_post(struct outbox *o, const struct notification *n)
     payload[n->payload.len] = '\0';
     m->n = (struct notification){n->pid, m->text, bytes_of(payload, n->payload.len)};
     m->size = size;
+    m->pool = size >= OUTBOX_FULL_BYTES ? pool : NULL;
+    memory_pool_charge_to(m->pool, OUTBOX_COPIES * size);
     pthread_mutex_lock(&o->mu);
     *ARRAY_PUSH(&o->queue) = m;
     o->bytes += size;
@@ -98,7 +113,7 @@ void outbox_discard(struct outbox *o, bool (*matches)(void *arg, const struct no
 
         if (matches(arg, &m->n)) {
             o->bytes -= m->size;
-            free(m);
+            free_message(m);
         } else {
             o->queue.items[n_kept++] = m;
         }
@@ -143,7 +158,7 @@ enum status outbox_drain(struct outbox *o, void (*send)(void *arg, const struct 
     pthread_mutex_unlock(&o->mu);
     for (size_t i = 0; i < taken.n; i++) {
         send(arg, &taken.items[i]->n);
-        free(taken.items[i]);
+        free_message(taken.items[i]);
     }
     ARRAY_FINI(&taken);
     return st;

@@ -14,8 +14,12 @@
 #include "base/bytes.h"
 #include "base/status.h"
 
-enum { OUTBOX_FULL_BYTES = 1024 * 1024 };
+enum {
+    OUTBOX_FULL_BYTES = 1024 * 1024,
+    OUTBOX_COPIES = 2 /* of a message: the outbox's, and the connection's while it sends */
+};
 
+struct memory_pool;
 struct outbox;
 
 struct notification {
@@ -32,6 +36,8 @@ void outbox_unref(struct outbox *o); /* NULL is fine */
 
 /* Queues a copy. It never refuses: a producer bounds its memory with outbox_is_full(). */
 void outbox_post(struct outbox *o, const struct notification *n);
+/* The same, but a message that fills the outbox is charged to the pool, which may be NULL. */
+void outbox_post_charged(struct outbox *o, const struct notification *n, struct memory_pool *pool);
 /* True while OUTBOX_FULL_BYTES or more are queued: the client is slow, or in a transaction. */
 bool outbox_is_full(const struct outbox *o);
 /* Removes the queued messages for which `matches`, which runs under the lock, returns true. */

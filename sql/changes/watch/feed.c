@@ -40,6 +40,8 @@ void feed_close(struct feed *f)
     f->reader = NULL;
     f->through = 0;
     f->held.number = 0;
+    f->read_bytes = 0;
+    feed_charge(f, 0);
     feed_forget_spans(f);
 }
 
@@ -123,8 +125,10 @@ static enum status read_event(struct feed *f, struct err *err)
     struct row_change c;
     enum status st;
 
+    f->read_bytes = 0;
     if (f->stream != NULL) {
         TRY(stream_next(f->stream, f->through, &f->held.change, err));
+        f->read_bytes = feed_event_bytes(&f->held.change);
     } else {
         TRY(change_reader_next(f->reader, f->through, &(struct txn_patience){0}, &c, err));
         f->held.change = (struct stream_event){
@@ -161,6 +165,7 @@ static enum status continue_round(struct feed *f, int64_t *out_pause_ns, struct 
     } else {
         feed_resolve(f, f->through);
         f->through = 0;
+        f->wanted_bytes = 0;
     }
 out:
     return st;
@@ -192,7 +197,7 @@ int64_t feed_step(struct feed *f, tstamp want)
 
     if (pause_ns > 0)
         return pause_ns;
-    if (f->owner != NULL && outbox_is_full(f->owner->o.outbox))
+    if (!feed_reserve(f))
         return FULL_OUTBOX_POLL_MS * (int64_t)NS_PER_MS;
     err_clear(&err);
     pause_ns = 0;
@@ -200,8 +205,12 @@ int64_t feed_step(struct feed *f, tstamp want)
         st = begin_round(f, want, &pause_ns, &err);
     if (st == ST_OK && f->through != 0)
         st = continue_round(f, &pause_ns, &err);
-    if (st == ST_OK)
-        return pause_ns;
-    recover(f, &err);
-    return 0;
+    if (st != ST_OK) {
+        recover(f, &err);
+        return 0;
+    }
+    /* The step may have read a large change, and the next feed needs to know. */
+    if ((f->read_bytes > 0 || f->charged > 0) && !feed_reserve(f))
+        return FULL_OUTBOX_POLL_MS * (int64_t)NS_PER_MS;
+    return pause_ns;
 }

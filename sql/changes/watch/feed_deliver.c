@@ -20,7 +20,8 @@ static void post(struct watcher *w, struct bytes payload, tstamp token)
 
     pthread_mutex_lock(&s->hub->mu);
     if (!w->removed)
-        outbox_post(s->o.outbox, &(struct notification){0, w->name, payload});
+        outbox_post_charged(s->o.outbox, &(struct notification){0, w->name, payload},
+                            s->hub->memory);
     if (token > s->newest_token)
         s->newest_token = token;
     pthread_mutex_unlock(&s->hub->mu);
@@ -253,27 +254,36 @@ bool feed_deliver(struct feed *f)
     struct watch_hub *h = f->hub;
     const struct stream_event *e = &f->held.change;
     struct encoding x = {.hub = h, .event = e};
+    const size_t need = OUTBOX_COPIES * f->read_bytes;
     bool is_complete = true;
 
     feed_resolve(f, e->ts - 1);
     feed_match(f, e);
     for (size_t i = 0; i < h->matches.n && is_complete; i++) {
         struct watcher *w = h->matches.items[i];
+        bool is_slow = outbox_is_full(w->subscriber->o.outbox);
 
         if (w->last_event == f->held.number)
             continue;
-        if (!outbox_is_full(w->subscriber->o.outbox)) {
+        if (!is_slow && feed_has_room(f, need)) { /* WA10 */
             if (!count_event(f, w))
                 continue;
+            if (need > 0)
+                f->wanted_bytes = 0;
             if (f->root == NOTIFICATIONS_ROOT)
                 give_notification(w, e);
             else
                 give_change(f, w, &x);
         } else if (f->owner == NULL) { /* WA3 */
+            struct feed *own = hub_catch_up_feed(h, w->subscriber, f->root);
+
             feed_leave(w);
-            feed_join(hub_catch_up_feed(h, w->subscriber, f->root), w);
-            metric_add(h->m_slow, 1);
+            feed_join(own, w);
+            if (need > own->wanted_bytes)
+                own->wanted_bytes = need;
+            metric_add(h->m_slow, is_slow);
         } else {
+            f->wanted_bytes = need;
             is_complete = false;
         }
     }

@@ -39,13 +39,14 @@ static void make_metrics(struct watch_hub *h, struct metrics *m)
 }
 
 struct watch_hub *watch_hub_new(struct txn_space *space, struct catalog_cache *cache,
-                                struct metrics *metrics)
+                                struct metrics *metrics, struct memory_pool *memory)
 {
     struct watch_hub *h = xcalloc(1, sizeof *h);
     pthread_condattr_t monotonic;
 
     h->space = space;
     h->cache = cache;
+    h->memory = memory;
     h->waiter = change_waiter_new();
     if (metrics == NULL)
         metrics = h->own_metrics = metrics_new();
@@ -351,15 +352,22 @@ static tstamp least_position(const struct watchers *list, tstamp least)
     return least;
 }
 
+static const char *state_of(const struct feed *f)
+{
+    if (f->owner == NULL)
+        return "following";
+    if (outbox_is_full(f->owner->o.outbox))
+        return "waiting for client";
+    return feed_has_room(f, f->wanted_bytes) ? "catching up" : "waiting for memory";
+}
+
 static struct func_stream describe(const struct feed *f, tstamp now)
 {
     tstamp resolved = least_position(&f->members, least_position(&f->joining, now));
 
     return (struct func_stream){.table = f->root,
                                 .pid = f->owner == NULL ? 0 : f->owner->o.pid,
-                                .state = f->owner == NULL                     ? "following"
-                                         : outbox_is_full(f->owner->o.outbox) ? "waiting for client"
-                                                                              : "catching up",
+                                .state = state_of(f),
                                 .n_watchers = f->members.n + f->joining.n,
                                 .resolved = resolved,
                                 .lag_ns = now - resolved,

@@ -126,6 +126,11 @@ struct feed {
     struct feed_event held;  /* what a full outbox has interrupted */
     struct watchers touched; /* the members that the current transaction concerns */
     size_t batched_bytes;
+
+    /* WA10. These count only large changes. */
+    size_t read_bytes;   /* of the rows that the reader has last returned, and still holds */
+    size_t wanted_bytes; /* that the next delivery of a catch-up feed needs */
+    size_t charged;      /* to hub.memory, for one of the two */
 };
 
 struct command {
@@ -143,6 +148,7 @@ struct watch_hub {
     /* Constant. */
     struct txn_space *space;
     struct catalog_cache *cache;
+    struct memory_pool *memory; /* NULL: no limit */
     struct change_waiter *waiter;
     struct metrics *own_metrics; /* where the node has none */
     struct metric *m_watches, *m_listeners, *m_lag, *m_catching_up, *m_changes, *m_notifications;
@@ -197,6 +203,16 @@ void feed_close(struct feed *f);
  * due, or a negative number if it is due at a wake. */
 int64_t feed_step(struct feed *f, tstamp want);
 
+/* feed_memory.c */
+/* Returns the size of the event's rows, or 0 if that is too small to count. */
+size_t feed_event_bytes(const struct stream_event *e);
+/* Returns whether the node has room for `bytes` in place of the feed's charge. */
+bool feed_has_room(const struct feed *f, size_t bytes);
+void feed_charge(struct feed *f, size_t bytes);
+/* Charges what a catch-up feed keeps until its next step, or closes it. Returns whether its client
+ * and the node's memory let it go on. */
+bool feed_reserve(struct feed *f);
+
 /* feed_members.c */
 void feed_join(struct feed *f, struct watcher *w);
 /* Takes the watcher out of its feed, if it has one. It keeps its position. */
@@ -212,7 +228,8 @@ void feed_forget_spans(struct feed *f);
 void feed_match(struct feed *f, const struct stream_event *e);
 
 /* feed_deliver.c */
-/* Gives f->held to its watchers. Returns false if the owner's outbox has filled up before that. */
+/* Gives f->held to its watchers. Returns false if the owner's outbox or the node's memory has
+ * filled up before that. */
 bool feed_deliver(struct feed *f);
 /* Advances f->resolved, and completes the current transaction if that is not later. */
 void feed_resolve(struct feed *f, tstamp ts);

@@ -66,6 +66,7 @@ static void put_notification(void *delivery, const struct notification *n)
     else
         wire_put_str(w, (const char *)n->payload.ptr);
     wire_end(w, m);
+    wire_charge_output(w); /* before the outbox releases its charge */
 }
 
 bool async_put_queued(struct conn *c)

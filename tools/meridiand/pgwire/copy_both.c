@@ -33,6 +33,7 @@ static size_t both_write(void *arg, struct bytes head, struct bytes body)
     buf_put(&c->w.out, head.ptr, head.len);
     buf_put(&c->w.out, body.ptr, body.len);
     wire_end(&c->w, m);
+    wire_charge_output(&c->w);
     return buffered(c);
 }
 

@@ -43,6 +43,7 @@ void wire_fini(struct wire *w)
 {
     free(w->in);
     memory_charge_set(&w->in_charge, 0);
+    memory_charge_set(&w->out_charge, 0);
     tls_free(w->tls);
     buf_fini(&w->sealed);
     buf_fini(&w->out);
@@ -352,14 +353,21 @@ static bool await_room(struct wire *w)
     return true;
 }
 
+void wire_charge_output(struct wire *w)
+{
+    size_t bytes = w->out.cap + w->sealed.cap;
+
+    if (bytes > WIRE_OUT_KEEP)
+        memory_charge_set(&w->out_charge, bytes);
+}
+
 bool wire_flush(struct wire *w)
 {
     struct buf *b = outgoing(w);
     int flags = MSG_NOSIGNAL | MSG_DONTWAIT | (w->is_more_coming ? MSG_MORE : 0);
     size_t at = 0;
 
-    if (b->cap > WIRE_OUT_KEEP) /* a slow client can make it stay for long */
-        memory_charge_set(&w->out_charge, b->cap);
+    wire_charge_output(w); /* a slow client can make it stay for long */
     while (at < b->len && !w->broken) {
         ssize_t n = send(w->fd, b->ptr + at, b->len - at, flags);
 

@@ -96,6 +96,8 @@ uint8_t wire_peek(struct wire *w, size_t *io_at);
 
 /* Sends what has gathered. False (and broken) if the peer is gone. */
 bool wire_flush(struct wire *w);
+/* Charges a large output buffer to the memory pool, until the next wire_flush() has ended. */
+void wire_charge_output(struct wire *w);
 /* Sends without waiting, from any thread that the wire is lent to. False: the peer does not take it all now, or is gone; the rest
  * stays for wire_flush. */
 bool wire_send_now(struct wire *w);
