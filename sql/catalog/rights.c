@@ -8,6 +8,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/parse/deparse.h"
 
 struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAULT_MAX])
@@ -226,12 +227,16 @@ struct object rights_database(const struct catalog *c)
 static void put_role(struct buf *out, const struct catalog *c, const struct func_user *user,
                      uint32_t id)
 {
-    const char *name = id == ACL_PUBLIC ? "" : roles_name(c, user, id);
+    const char *name;
+    struct arena mem;
 
+    arena_init(&mem, 0);
+    name = id == ACL_PUBLIC ? "" : shared_role_shown(c, user, id, &mem);
     if (name == NULL) /* nothing would mean PUBLIC */
         buf_printf(out, "%u", pg_role_oid(id));
     else if (name[0] != '\0')
         deparse_ident(out, name);
+    arena_fini(&mem);
 }
 
 void rights_put_item(struct buf *out, const struct catalog *c, const struct func_user *user,

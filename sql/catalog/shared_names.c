@@ -1,6 +1,8 @@
 #include "sql/catalog/shared_names.h"
 
+#include "sql/catalog/roles.h"
 #include "sql/types/charset.h"
+#include "sql/types/shared_text.h"
 
 const struct object *shared_name_as_shown(const struct catalog *c, enum object_kind kind,
                                           const char *name)
@@ -36,4 +38,46 @@ uint32_t catalog_database(const struct catalog *c, const char *name)
             return c->objects[i].id;
     shown = shared_name_as_shown(c, OBJECT_DATABASE, name);
     return shown != NULL ? shown->id : 0;
+}
+
+const char *shared_name_shown(const struct catalog *c, const char *name, struct arena *mem)
+{
+    return c->stores_bytes ? shared_name_to_bytes(name, mem) : name;
+}
+
+const char *shared_role_shown(const struct catalog *c, const struct func_user *user, uint32_t id,
+                              struct arena *mem)
+{
+    return shared_name_shown(c, roles_name(c, user, id), mem);
+}
+
+const char *shared_name_stored(const struct catalog *c, const char *name, struct arena *mem)
+{
+    return c->stores_bytes ? shared_text_from_bytes(name, mem) : name;
+}
+
+/* In the catalog of another database, the id of the first one is that database's own. */
+static bool stores_bytes(const struct catalog *c, uint32_t database)
+{
+    const struct object *o = c->has_byte_databases && database != CATALOG_THE_DATABASE
+                                 ? catalog_object_by_id(c, database)
+                                 : NULL;
+
+    return o != NULL && o->stores_bytes;
+}
+
+const char *shared_text_shown(const struct catalog *c, uint32_t database, const char *text,
+                              struct arena *mem)
+{
+    if (stores_bytes(c, database))
+        text = shared_text_from_bytes(text, mem);
+    return c->stores_bytes ? shared_text_to_bytes(text, mem) : text;
+}
+
+const char *shared_text_stored(const struct catalog *c, uint32_t database, const char *text,
+                               struct arena *mem)
+{
+    if (stores_bytes(c, database) == c->stores_bytes)
+        return text;
+    return c->stores_bytes ? shared_text_from_bytes(text, mem) : shared_text_to_bytes(text, mem);
 }

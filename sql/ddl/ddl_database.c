@@ -7,10 +7,9 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_replication.h"
-#include "sql/types/charset.h"
-#include "sql/types/utf8.h"
 
 static enum status check_creator(const struct change *c, struct err *err)
 {
@@ -84,18 +83,6 @@ enum status ddl_check_byte_database_name(const char *name, struct err *err)
     return err_hint(err, "Choose a name in ASCII.");
 }
 
-/* pg_dumpall creates each database from within the previous one, which may be in SQL_ASCII. Clients
- * will connect with the same bytes, as UTF-8. */
-static const char *name_to_store(const struct change *c, const char *name)
-{
-    const struct bytes raw = charset_bytes_of_text(bytes_str(name), c->mem);
-    struct err why;
-
-    return c->catalog->stores_bytes && utf8_check(raw, &why) == ST_OK
-               ? arena_strndup(c->mem, (const char *)raw.ptr, raw.len)
-               : name;
-}
-
 static enum status check_new(const struct change *c, const char *name, struct err *err)
 {
     bool is_jobs = c->env->sequences == NULL;
@@ -126,7 +113,7 @@ static enum status create(struct change *c, const struct database_stmt *s, struc
                        .version = 1,
                        .schema = CATALOG_THE_DATABASE,
                        .owner = c->owner,
-                       .name = name_to_store(c, s->name.name),
+                       .name = shared_name_stored(c->catalog, s->name.name, c->mem),
                        .stores_bytes = s->stores_bytes};
     const struct object *owner;
     enum status st = ST_OK;
@@ -311,7 +298,7 @@ static enum status alter(struct change *c, const struct database_stmt *s, struct
                                                     : "current database cannot be renamed",
                        o.name);
     TRY(check_creator(c, err));
-    o.name = name_to_store(c, s->to.name);
+    o.name = shared_name_stored(c->catalog, s->to.name, c->mem);
     TRY(check_new(c, o.name, err));
     if (o.stores_bytes)
         TRY(ddl_check_byte_database_name(o.name, err));

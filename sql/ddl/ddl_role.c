@@ -5,6 +5,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/types/timestamp.h"
 
@@ -300,11 +301,7 @@ static bool is_first_role_again(const struct change *c, const struct role_stmt *
 static enum status create(struct change *c, const struct role_stmt *s, struct err *err)
 {
     struct role r = {.connections = -1};
-    struct object o = {.kind = OBJECT_ROLE,
-                       .version = 0,
-                       .schema = CATALOG_ROLES,
-                       .name = s->roles.items[0].name,
-                       .role = &r};
+    struct object o = {.kind = OBJECT_ROLE, .version = 0, .schema = CATALOG_ROLES, .role = &r};
     const struct object *other;
     enum status st = ST_OK;
 
@@ -320,6 +317,7 @@ static enum status create(struct change *c, const struct role_stmt *s, struct er
         return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
                        "%s cannot be used as a role name here",
                        s->roles.items[0].word == ROLE_CURRENT ? "CURRENT_USER" : "SESSION_USER");
+    o.name = shared_name_stored(c->catalog, s->roles.items[0].name, c->mem);
     if (is_first_role_again(c, s)) {
         ddl_notice(c->env, SQLSTATE_DUPLICATE_OBJECT, "NOTICE",
                    "role \"%s\" already exists, skipping", o.name);
@@ -409,7 +407,7 @@ static enum status rename_role(struct change *c, const struct role_stmt *s, stru
     if (!may_create(c))
         return deny(err, "permission denied to rename role");
     renamed = *o;
-    renamed.name = s->to;
+    renamed.name = shared_name_stored(c->catalog, s->to, c->mem);
     TRY(put_role(c, &renamed, o->role, err));
 out:
     return st;

@@ -2,9 +2,11 @@
  * database. */
 #include "base/check.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/quota/quota_setting.h"
@@ -69,15 +71,17 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
         s->of == SETTING_OF_ALL && s->database == NULL ? SETTING_FOR_ALL : SETTING_PLAIN;
     char here[ROLE_SETTING_PREFIX_MAX];
     const struct object *role;
-    uint32_t of = CATALOG_THE_DATABASE;
-    const char *value = NULL;
+    uint32_t of = CATALOG_THE_DATABASE, in = 0;
+    const char *value = NULL, *name;
+    bool is_restored = false;
     enum status st = ST_OK;
 
     if (s->database != NULL) {
         struct object database;
 
         TRY(ddl_find_database(c, s->database, &database, err));
-        of = database.id;
+        of = in = database.id;
+        is_restored = database_is_staged(&database);
     }
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &role, err));
@@ -102,8 +106,12 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
                    "\"%s\" limits nothing; the quotas are %s, %s, %s and %s", set->name,
                    quota_name(QUOTA_CPU), quota_name(QUOTA_STATEMENTS), quota_name(QUOTA_STORAGE),
                    quota_name(QUOTA_CONNECTIONS));
-    TRY(ddl_put_text(c, OBJECT_SETTING, of, arena_printf(c->mem, "%s%s", prefix, set->name), value,
-                     err));
+    name = arena_printf(c->mem, "%s%s", prefix, set->name);
+    if (!is_restored) { /* a restore has the stored form already */
+        name = shared_text_stored(c->catalog, in, name, c->mem);
+        value = shared_text_stored(c->catalog, in, value, c->mem);
+    }
+    TRY(ddl_put_text(c, OBJECT_SETTING, of, name, value, err));
 out:
     return st;
 }

@@ -302,6 +302,20 @@ static enum status nothing(FUNC_ARGS)
     return ST_OK;
 }
 
+/* Returns the name that an identifier stands for. */
+static struct bytes unquoted(struct bytes identifier, struct arena *mem)
+{
+    uint8_t *name;
+    size_t len = 0;
+
+    if (identifier.len < 2 || identifier.ptr[0] != '"')
+        return identifier;
+    name = arena_zalloc(mem, identifier.len);
+    for (size_t i = 1; i + 1 < identifier.len; i += identifier.ptr[i] == '"' ? 2 : 1)
+        name[len++] = identifier.ptr[i];
+    return bytes_of(name, len);
+}
+
 static enum status user_by_id(FUNC_ARGS)
 {
     struct bytes name;
@@ -310,7 +324,7 @@ static enum status user_by_id(FUNC_ARGS)
     if (env->catalog == NULL ||
         env->catalog->name_of(env->catalog->arg, TYPE_REGROLE, args[0].i, mem, &name) != ST_OK)
         name = bytes_str(arena_printf(mem, "unknown (OID=%lld)", (long long)args[0].i));
-    *out = (struct datum){.type = TYPE_NAME, .s = name};
+    *out = (struct datum){.type = TYPE_NAME, .s = unquoted(name, mem)};
     return ST_OK;
 }
 

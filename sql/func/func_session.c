@@ -5,7 +5,9 @@
 #include "base/rng.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
+#include "sql/types/charset.h"
 #include "sql/types/interval.h"
+#include "sql/types/shared_text.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
 
@@ -17,16 +19,23 @@ static enum status put_name(const char *name, const char *fallback, struct datum
     return ST_OK;
 }
 
+static const char *shown_role(const struct func_env *env, const char *name, struct arena *mem)
+{
+    return env->style != NULL && charset_passes_bytes(env->style->charset)
+               ? shared_name_to_bytes(name, mem)
+               : name;
+}
+
 static enum status current_user(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return put_name(env->user == NULL ? NULL : env->user->current, "", out);
+    return put_name(env->user == NULL ? NULL : shown_role(env, env->user->current, mem), "", out);
 }
 
 static enum status session_user(FUNC_ARGS)
 {
     FUNC_UNUSED;
-    return put_name(env->user == NULL ? NULL : env->user->session, "", out);
+    return put_name(env->user == NULL ? NULL : shown_role(env, env->user->session, mem), "", out);
 }
 
 static enum status current_database(FUNC_ARGS)

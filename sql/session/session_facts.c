@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/catalog/trigger.h"
 #include "sql/func/func_poly.h"
@@ -518,9 +519,10 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
         }
         if (reg == TYPE_REGCOLLATION)
             return collation_name_of(s, oid, mem, out);
-        r.name = reg == TYPE_REGPROC        ? pg_proc_name(oid, mem)
-                 : reg == TYPE_REGNAMESPACE ? schema_by_oid(s, oid)
-                                            : roles_name(s->catalog, s->env.user, pg_role_id(oid));
+        r.name = reg == TYPE_REGPROC ? pg_proc_name(oid, mem)
+                 : reg == TYPE_REGNAMESPACE
+                     ? schema_by_oid(s, oid)
+                     : shared_role_shown(s->catalog, s->env.user, pg_role_id(oid), mem);
         if (r.name == NULL)
             return ST_NOTFOUND;
     }

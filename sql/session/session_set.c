@@ -11,6 +11,8 @@
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_trigger.h"
+#include "sql/types/charset.h"
+#include "sql/types/shared_text.h"
 
 static enum status set_characteristics(struct session *s, const struct txn_modes *m,
                                        struct err *err)
@@ -243,10 +245,16 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
     /* The owner of a database must not disturb a dump or a drill, yet its checks need their zone. */
     bool is_guarded =
         s->is_operators_dump && of == s->database && strcmp(prefix, SETTING_PLAIN) == 0;
+    /* Only the settings for one database are stored in its encoding. */
+    bool converts = of != s->database && role_setting_database(prefix) == 0 &&
+                    charset_passes_bytes(settings_text_style(s->settings)->charset);
     size_t n = strlen(prefix);
+    struct arena mem;
 
+    arena_init(&mem, 0);
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
+        const char *name, *value;
 
         if (o->kind != OBJECT_SETTING || o->schema != of || strncmp(o->name, prefix, n) != 0)
             continue;
@@ -254,10 +262,13 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
             continue;
         if (is_guarded && !setting_affects_values(o->name + n))
             continue;
-        session_note_default(s, o->name + n);
-        if (session_start_value(s, o->name + n, o->comment, NULL) != ST_OK)
+        name = converts ? shared_text_to_bytes(o->name + n, &mem) : o->name + n;
+        value = converts ? shared_text_to_bytes(o->comment, &mem) : o->comment;
+        session_note_default(s, name);
+        if (session_start_value(s, name, value, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */
     }
+    arena_fini(&mem);
 }
 
 static bool is_operators_dump(const struct session *s, const struct catalog *c,

@@ -6,6 +6,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/func/func_info.h"
@@ -72,7 +73,7 @@ static void put_schema(const struct sink *s, const char *name, uint32_t owner)
     pg_put_text(&row[pg_info_schemata_catalog_name], s->from->env->database);
     pg_put_text(&row[pg_info_schemata_schema_name], name);
     pg_put_text(&row[pg_info_schemata_schema_owner],
-                roles_name(s->from->catalog, s->from->env->user, owner));
+                shared_role_shown(s->from->catalog, s->from->env->user, owner, s->out->mem));
 }
 
 static enum status fill_schemata(const struct virtual_source *from, struct virtual_rows *out,
@@ -584,11 +585,8 @@ static bool takes_part(const struct sink *s, const struct acl_item *a)
 static void put_grant(const struct sink *s, struct datum *row, const struct object *o,
                       const struct acl_item *a)
 {
-    const struct catalog *c = s->from->catalog;
-    const struct func_user *user = s->from->env->user;
-
-    pg_put_text(&row[0], roles_name(c, user, a->grantor));
-    pg_put_text(&row[1], a->grantee == ACL_PUBLIC ? "PUBLIC" : roles_name(c, user, a->grantee));
+    info_put_role(s->from, s->out, &row[0], a->grantor);
+    info_put_role(s->from, s->out, &row[1], a->grantee);
     put_object(s, &row[2], o);
 }
 

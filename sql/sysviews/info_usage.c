@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
+#include "sql/sysviews/info_visible.h"
 #include "sql/sysviews/pg_int.h"
 
 /* clang-format off */
@@ -47,12 +48,6 @@ static bool is_enabled(const struct virtual_source *from, uint32_t role)
     return user == NULL || user->superuser || roles_has_rights_of(from->catalog, user->role, role);
 }
 
-static void put_role(const struct virtual_source *from, struct datum *cell, uint32_t role)
-{
-    pg_put_text(cell,
-                role == ACL_PUBLIC ? "PUBLIC" : roles_name(from->catalog, from->env->user, role));
-}
-
 /* Fills three adjacent cells: catalog, schema and name. */
 static void put_names(const struct virtual_source *from, struct datum *cells, uint32_t schema,
                       const char *name)
@@ -70,8 +65,8 @@ static void put_membership(const struct virtual_source *from, struct virtual_row
     if (!is_enabled(from, member))
         return;
     row = PG_ROW(out, applicable_roles);
-    put_role(from, &row[pg_ar_grantee], member);
-    put_role(from, &row[pg_ar_role_name], role);
+    info_put_role(from, out, &row[pg_ar_grantee], member);
+    info_put_role(from, out, &row[pg_ar_role_name], role);
     pg_put_text(&row[pg_ar_is_grantable], admin ? "YES" : "NO");
 }
 
@@ -165,8 +160,8 @@ static void put_routine_grant(const struct virtual_source *from, struct virtual_
         !(to_public || is_enabled(from, a->grantee) || is_enabled(from, a->grantor)))
         return;
     row = PG_ROW(out, routine_privileges);
-    put_role(from, &row[pg_rp_grantor], a->grantor);
-    put_role(from, &row[pg_rp_grantee], a->grantee);
+    info_put_role(from, out, &row[pg_rp_grantor], a->grantor);
+    info_put_role(from, out, &row[pg_rp_grantee], a->grantee);
     put_names(from, &row[pg_rp_specific_catalog], o->schema,
               arena_printf(out->mem, "%s_%u", o->name, pg_oid(o->id)));
     put_names(from, &row[pg_rp_routine_catalog], o->schema, o->name);

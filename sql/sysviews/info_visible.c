@@ -1,6 +1,8 @@
 #include "sql/sysviews/info_visible.h"
 
 #include "sql/catalog/rights.h"
+#include "sql/catalog/shared_names.h"
+#include "sql/sysviews/pg_int.h"
 
 static bool holds(const struct virtual_source *from, const struct object *o, unsigned rights)
 {
@@ -29,4 +31,12 @@ bool info_shows(const struct virtual_source *from, const struct object *o)
             return true;
     }
     return false;
+}
+
+void info_put_role(const struct virtual_source *from, struct virtual_rows *out, struct datum *cell,
+                   uint32_t role)
+{
+    pg_put_text(cell, role == ACL_PUBLIC
+                          ? "PUBLIC"
+                          : shared_role_shown(from->catalog, from->env->user, role, out->mem));
 }

@@ -11,4 +11,8 @@
 bool info_shows(const struct virtual_source *from, const struct object *o);
 bool info_shows_column(const struct virtual_source *from, const struct object *o, uint32_t column);
 
+/* Puts the name of a role, or PUBLIC, into a cell. */
+void info_put_role(const struct virtual_source *from, struct virtual_rows *out, struct datum *cell,
+                   uint32_t role);
+
 #endif

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sql/catalog/shared_names.h"
 #include "sql/services/activity/activity.h"
 #include "sql/services/activity/usage.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/virtual_activity.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "txn/core/idmap.h"
 #include "txn/core/table_lock.h"
@@ -26,7 +28,7 @@ static bool look(const struct virtual_source *from, unsigned what, struct arena 
 
     if (from->env->activities == NULL)
         return false;
-    activities_ask(from->env->activities, 0, &(struct activity_question){.what = what}, mem, out);
+    virtual_ask_activity(from, what, mem, out);
     for (size_t i = 0; i < out->n_silent && session != NULL; i++)
         session->warn(
             session->arg,
@@ -106,10 +108,13 @@ static uint32_t own_database(const struct virtual_source *from)
 }
 
 /* The reader's database has the name that current_database() gives, even after a rename. */
-static void put_database(const struct virtual_source *from, uint32_t id, struct datum *row)
+static void put_database(const struct virtual_source *from, uint32_t id, struct datum *row,
+                         struct arena *mem)
 {
     const char *name =
-        id == own_database(from) ? from->env->database : pg_database_name_of(from->catalog, id);
+        id == own_database(from)
+            ? from->env->database
+            : shared_name_shown(from->catalog, pg_database_name_of(from->catalog, id), mem);
 
     row[pg_stat_activity_datid] = (struct datum){.type = TYPE_OID, .i = pg_database_oid_of(id)};
     if (name != NULL)
@@ -138,12 +143,12 @@ static enum status fill_activity(const struct virtual_source *from, struct virtu
         /* A trusted client calls the first superuser as it likes. */
         const char *user = s->role == 0 || s->role == CATALOG_SUPERUSER
                                ? s->user
-                               : roles_name(from->catalog, NULL, s->role);
+                               : shared_role_shown(from->catalog, NULL, s->role, out->mem);
 
         for (size_t k = 0; k < out->n_columns; k++)
             row[k].null = true;
         if (s->database != 0)
-            put_database(from, s->database, row);
+            put_database(from, s->database, row, out->mem);
         row[pg_stat_activity_pid] = (struct datum){.type = TYPE_INT4, .i = s->id};
         row[pg_stat_activity_usesysid] =
             (struct datum){.type = TYPE_OID, .i = pg_role_oid(s->role)};

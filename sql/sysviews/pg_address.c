@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/catalog/trigger.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
@@ -363,9 +364,10 @@ static void identify_collation(const struct pg_text_source *from, const struct f
 static void identify_global(const struct pg_text_source *from, const struct func_address *at,
                             struct func_identity *out)
 {
-    const char *name = at->class == PG_OID_AUTHID /* which not everybody may read */
-                           ? roles_name(from->catalog, from->env->user, pg_role_id(at->oid))
-                           : pg_name_in(from, at->class, at->oid);
+    const char *name =
+        at->class == PG_OID_AUTHID /* which not everybody may read */
+            ? shared_role_shown(from->catalog, from->env->user, pg_role_id(at->oid), from->mem)
+            : pg_name_in(from, at->class, at->oid);
 
     if (name == NULL)
         return;

@@ -2,6 +2,7 @@
 #include "sql/catalog/collations.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
 #include "sql/types/ts_config.h"
@@ -31,7 +32,7 @@ static void put_database(const struct virtual_source *from, struct virtual_rows 
     struct datum *row = PG_ROW(out, database);
 
     row[pg_database_oid].i = oid;
-    row[pg_database_datname].s = bytes_str(name);
+    row[pg_database_datname].s = bytes_str(shared_name_shown(from->catalog, name, out->mem));
     row[pg_database_datdba].i = pg_role_oid(o->owner);
     pg_put_acl(&row[pg_database_datacl], from, o, out->mem);
     row[pg_database_encoding].i = o->stores_bytes ? 0 : 6; /* SQL_ASCII or UTF8 */

@@ -5,6 +5,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
@@ -20,7 +21,9 @@ static const char *condition_text(const struct pg_text_source *from, const struc
 
 static const char *role_name(const struct pg_text_source *from, uint32_t id)
 {
-    const char *name = id == ACL_PUBLIC ? "public" : roles_name(from->catalog, from->env->user, id);
+    const char *name = id == ACL_PUBLIC
+                           ? "public"
+                           : shared_role_shown(from->catalog, from->env->user, id, from->mem);
 
     return name != NULL ? name : "";
 }

@@ -7,6 +7,7 @@
 #include "sql/services/activity/activity.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_membership.h"
+#include "sql/sysviews/virtual_activity.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/types/array.h"
 #include "sql/types/lsn.h"
@@ -237,8 +238,7 @@ static enum status fill_senders(const struct virtual_source *from, struct virtua
 
     TRY(list_slots(from, out->mem, &slots, &n, err));
     if (n > 0)
-        activities_ask(from->env->activities, 0,
-                       &(struct activity_question){.what = ACTIVITY_SESSIONS}, out->mem, &view);
+        virtual_ask_activity(from, ACTIVITY_SESSIONS, out->mem, &view);
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; slots[i].streaming && k < view.n_sessions; k++)
             if (view.sessions[k].id == slots[i].pid)

@@ -3,6 +3,8 @@
 
 #include "sql/catalog/rights.h"
 #include "sql/catalog/role_setting.h"
+#include "sql/catalog/shared_names.h"
+#include "sql/services/activity/usage.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 
@@ -60,7 +62,8 @@ static enum status fill_authid(const struct virtual_source *from, struct virtual
         struct datum *row = PG_ROW(out, authid);
 
         row[pg_authid_oid].i = pg_role_oid(o->id);
-        row[pg_authid_rolname].s = bytes_str(roles_name(from->catalog, from->env->user, o->id));
+        row[pg_authid_rolname].s =
+            bytes_str(shared_role_shown(from->catalog, from->env->user, o->id, out->mem));
         row[pg_authid_rolsuper].b = role_has(o, ROLE_SUPERUSER);
         row[pg_authid_rolinherit].b = role_has(o, ROLE_INHERIT);
         row[pg_authid_rolcreaterole].b = role_has(o, ROLE_CREATEROLE);
@@ -102,6 +105,28 @@ static bool is_database(const struct catalog *c, uint32_t id)
     return id == CATALOG_THE_DATABASE || (o != NULL && o->kind == OBJECT_DATABASE);
 }
 
+/* Returns the database to which a setting is confined, or 0. */
+static uint32_t database_of(const struct catalog *c, const struct object *setting)
+{
+    return is_database(c, setting->schema) &&
+                   strncmp(setting->name, SETTING_PLAIN, prefix_length(setting)) == 0
+               ? setting->schema
+               : role_setting_database(setting->name);
+}
+
+/* A dump needs the settings of its own database as they are, even if they are not UTF-8. */
+static const char *setting_text(const struct virtual_source *from, const struct object *setting,
+                                struct arena *mem)
+{
+    const uint32_t database = database_of(from->catalog, setting);
+    const char *text =
+        arena_printf(mem, "%s=%s", setting->name + prefix_length(setting), setting->comment);
+
+    return from->env->usage != NULL && database == from->env->usage->database
+               ? text
+               : shared_text_shown(from->catalog, database, text, mem);
+}
+
 /* All that a role, or the database, says in the same way as `like`: {name=value,...}; NULL if that is nothing. */
 static void put_config(struct datum *cell, const struct virtual_source *from,
                        const struct object *like, struct arena *mem)
@@ -122,9 +147,7 @@ static void put_config(struct datum *cell, const struct virtual_source *from,
         if (!is_like(o, like))
             continue;
         array_put(&items,
-                  &(struct datum){.type = TYPE_TEXT,
-                                  .s = bytes_str(arena_printf(
-                                      mem, "%s=%s", o->name + prefix_length(o), o->comment))});
+                  &(struct datum){.type = TYPE_TEXT, .s = bytes_str(setting_text(from, o, mem))});
         n++;
     }
     shape = array_shape_of(n);
@@ -147,9 +170,7 @@ static void put_settings(const struct virtual_source *from, struct virtual_rows 
                          const struct object *first)
 {
     bool all = is_database(from->catalog, first->schema);
-    uint32_t database = all && strncmp(first->name, SETTING_PLAIN, prefix_length(first)) == 0
-                            ? first->schema
-                            : role_setting_database(first->name);
+    uint32_t database = database_of(from->catalog, first);
     struct datum *row = PG_ROW(out, db_role_setting);
 
     if (database != 0)
@@ -228,7 +249,8 @@ static enum status fill_roles(const struct virtual_source *from, struct virtual_
         struct datum *row = PG_ROW(out, roles);
 
         row[pg_roles_oid].i = pg_role_oid(o->id);
-        row[pg_roles_rolname].s = bytes_str(roles_name(from->catalog, from->env->user, o->id));
+        row[pg_roles_rolname].s =
+            bytes_str(shared_role_shown(from->catalog, from->env->user, o->id, out->mem));
         row[pg_roles_rolsuper].b = role_has(o, ROLE_SUPERUSER);
         row[pg_roles_rolinherit].b = role_has(o, ROLE_INHERIT);
         row[pg_roles_rolcreaterole].b = role_has(o, ROLE_CREATEROLE);
@@ -280,7 +302,8 @@ static void put_users(const struct virtual_source *from, struct virtual_rows *ou
         if (!role_has(o, ROLE_LOGIN))
             continue;
         row = PG_ROW(out, user);
-        row[pg_user_usename].s = bytes_str(roles_name(from->catalog, from->env->user, o->id));
+        row[pg_user_usename].s =
+            bytes_str(shared_role_shown(from->catalog, from->env->user, o->id, out->mem));
         row[pg_user_usesysid].i = pg_role_oid(o->id);
         row[pg_user_usecreatedb].b = role_has(o, ROLE_CREATEDB);
         row[pg_user_usesuper].b = role_has(o, ROLE_SUPERUSER);
@@ -332,7 +355,7 @@ static enum status fill_group(const struct virtual_source *from, struct virtual_
                 if (member->role->of[i].role == o->id)
                     ids[n++] = pg_role_oid(member->id);
         row = PG_ROW(out, group);
-        row[pg_group_groname].s = bytes_str(o->name);
+        row[pg_group_groname].s = bytes_str(shared_name_shown(from->catalog, o->name, out->mem));
         row[pg_group_grosysid].i = pg_role_oid(o->id);
         row[pg_group_grolist].null = false;
         pg_put_numbers(&row[pg_group_grolist], ids, n, out->mem);

@@ -1,12 +1,13 @@
 /* pg_tables, pg_views, pg_indexes, pg_sequences, pg_settings, pg_cursors, pg_prepared_statements: what PostgreSQL has views for. */
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
 
-static struct bytes owner_name(const struct virtual_source *from, uint32_t owner)
+static struct bytes owner_name(const struct virtual_source *from, uint32_t owner, struct arena *mem)
 {
-    const char *name = roles_name(from->catalog, from->env->user, owner);
+    const char *name = shared_role_shown(from->catalog, from->env->user, owner, mem);
 
     return bytes_str(name == NULL ? "" : name);
 }
@@ -26,7 +27,7 @@ static enum status fill_tables(const struct virtual_source *from, struct virtual
         row = PG_ROW(out, tables);
         row[pg_tables_schemaname].s = bytes_str(t->schema_name);
         row[pg_tables_tablename].s = bytes_str(t->name);
-        row[pg_tables_tableowner].s = owner_name(from, t->owner);
+        row[pg_tables_tableowner].s = owner_name(from, t->owner, out->mem);
         row[pg_tables_tablespace].null = true;
         row[pg_tables_hasindexes].b = t->n_indexes > pg_first_index(t);
         row[pg_tables_rowsecurity].b = t->row_security;
@@ -54,7 +55,7 @@ static enum status fill_views(const struct virtual_source *from, struct virtual_
         row = PG_ROW(out, views);
         row[pg_views_schemaname].s = bytes_str(catalog_schema_name(c, o->schema));
         row[pg_views_viewname].s = bytes_str(o->name);
-        row[pg_views_viewowner].s = owner_name(from, o->owner);
+        row[pg_views_viewowner].s = owner_name(from, o->owner, out->mem);
         pg_put_text(&row[pg_views_definition], pg_view_text(&source, o->view));
     }
     return ST_OK;
@@ -77,7 +78,7 @@ static enum status fill_matviews(const struct virtual_source *from, struct virtu
         row = PG_ROW(out, matviews);
         row[pg_matviews_schemaname].s = bytes_str(t->schema_name);
         row[pg_matviews_matviewname].s = bytes_str(t->name);
-        row[pg_matviews_matviewowner].s = owner_name(from, t->owner);
+        row[pg_matviews_matviewowner].s = owner_name(from, t->owner, out->mem);
         row[pg_matviews_tablespace].null = true;
         row[pg_matviews_hasindexes].b = t->n_indexes > pg_first_index(t);
         row[pg_matviews_ispopulated].b = !t->unpopulated;
@@ -130,7 +131,7 @@ static enum status fill_sequences(const struct virtual_source *from, struct virt
         row = PG_ROW(out, sequences);
         row[pg_sequences_schemaname].s = bytes_str(catalog_schema_name(c, o->schema));
         row[pg_sequences_sequencename].s = bytes_str(o->name);
-        row[pg_sequences_sequenceowner].s = owner_name(from, o->owner);
+        row[pg_sequences_sequenceowner].s = owner_name(from, o->owner, out->mem);
         row[pg_sequences_data_type].i = type_info(s->type)->oid;
         row[pg_sequences_start_value].i = s->start;
         row[pg_sequences_min_value].i = s->min;

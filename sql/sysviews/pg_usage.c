@@ -3,6 +3,7 @@
  * does not count, such as blocks and rows that tablets have filtered out, is NULL.
  */
 #include "base/clock.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/services/activity/usage_cluster.h"
 #include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
@@ -176,7 +177,7 @@ static void put_database(const struct filling *f, uint32_t id, const char *name)
     struct datum *row = new_row(f->out, pg_db_datname + 1);
 
     row[pg_db_datid].i = pg_database_oid_of(id);
-    row[pg_db_datname].s = bytes_str(name);
+    row[pg_db_datname].s = bytes_str(shared_name_shown(f->from->catalog, name, f->out->mem));
     for (size_t i = 0; f->database != 0 && i < sizeof shown / sizeof shown[0]; i++)
         pg_put_number(
             &row[shown[i].column],

@@ -1,10 +1,11 @@
 /* meridian.sessions, .transactions, .locks: what is going on, on all nodes. A node that does not answer has a row that says so. */
+#include "sql/sysviews/virtual_activity.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "sql/catalog/roles.h"
-#include "sql/services/activity/activity.h"
-#include "sql/sysviews/virtual.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/sysviews/virtual_pg.h"
 
 static const char silent[] = "node does not answer";
@@ -52,6 +53,21 @@ static struct datum shown_id(const struct virtual_source *from, const struct act
 {
     return virtual_shows_session(from, s == NULL ? 0 : s->role) ? id_text(id, mem)
                                                                 : datum_null(TYPE_TEXT);
+}
+
+void virtual_ask_activity(const struct virtual_source *from, unsigned what, struct arena *mem,
+                          struct activity_view *out)
+{
+    const struct catalog *c = from->catalog;
+
+    activities_ask(from->env->activities, 0, &(struct activity_question){.what = what}, mem, out);
+    for (size_t i = 0; c != NULL && c->has_byte_databases && i < out->n_sessions; i++) {
+        struct activity_session *s = &out->sessions[i];
+
+        s->user = shared_name_shown(c, s->user, mem);
+        s->application = shared_text_shown(c, s->database, s->application, mem);
+        s->statement = shared_text_shown(c, s->database, s->statement, mem);
+    }
 }
 
 /* A row with nothing in it but its types. */
@@ -114,13 +130,12 @@ static void put_session(const struct activity_session *s, bool whole, struct dat
 enum status virtual_fill_sessions(const struct virtual_source *from, struct virtual_rows *out,
                                   struct err *err)
 {
-    struct activity_question q = {.what = ACTIVITY_SESSIONS};
     struct activity_view v;
 
     (void)err;
     if (from->env->activities == NULL)
         return ST_OK;
-    activities_ask(from->env->activities, 0, &q, out->mem, &v);
+    virtual_ask_activity(from, ACTIVITY_SESSIONS, out->mem, &v);
     for (size_t i = 0; i < v.n_sessions; i++)
         put_session(&v.sessions[i], virtual_shows_session(from, v.sessions[i].role),
                     empty_row(out, virtual_sessions_columns));
@@ -216,14 +231,13 @@ static void put_transaction(const struct virtual_source *from, const struct acti
 enum status virtual_fill_transactions(const struct virtual_source *from, struct virtual_rows *out,
                                       struct err *err)
 {
-    struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_HOLDERS};
     int64_t now_us = txn_now(from->space) / 1000;
     struct activity_view v;
 
     (void)err;
     if (from->env->activities == NULL)
         return ST_OK;
-    activities_ask(from->env->activities, 0, &q, out->mem, &v);
+    virtual_ask_activity(from, ACTIVITY_SESSIONS | ACTIVITY_HOLDERS, out->mem, &v);
     sum_holders(&v);
     for (size_t i = 0; i < v.n_sessions; i++) {
         struct txn_shown_holder none = {.id = v.sessions[i].txn};
@@ -346,7 +360,6 @@ static void put_lock(const struct virtual_source *from, const struct activity_vi
 enum status virtual_fill_locks(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err)
 {
-    struct activity_question q = {.what = ACTIVITY_SESSIONS | ACTIVITY_LOCKS};
     int64_t now_us = txn_now(from->space) / 1000;
     struct elsewhere others = {0};
     struct activity_view v;
@@ -354,7 +367,7 @@ enum status virtual_fill_locks(const struct virtual_source *from, struct virtual
     (void)err;
     if (from->env->activities == NULL)
         return ST_OK;
-    activities_ask(from->env->activities, 0, &q, out->mem, &v);
+    virtual_ask_activity(from, ACTIVITY_SESSIONS | ACTIVITY_LOCKS, out->mem, &v);
     if (from->env->user == NULL || from->env->user->superuser)
         others.all = catalog_of_database((struct catalog *)(uintptr_t)from->catalog, 0);
     for (size_t i = 0; i < v.n_locks; i++) {

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/services/activity/statement_cluster.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/numeric.h"
@@ -90,9 +91,11 @@ static void put_statement(const struct virtual_source *from, const struct statem
 
     *row++ =
         virtual_text(is_visible ? arena_printf(out->mem, "%016" PRIx64, s->key.fingerprint) : NULL);
-    *row++ = virtual_text(pg_database_name_of(from->catalog, s->key.database));
-    *row++ = virtual_text(roles_name(from->catalog, from->env->user, s->key.role));
-    *row++ = virtual_text(is_visible ? s->text : hidden);
+    *row++ = virtual_text(shared_name_shown(
+        from->catalog, pg_database_name_of(from->catalog, s->key.database), out->mem));
+    *row++ = virtual_text(shared_role_shown(from->catalog, from->env->user, s->key.role, out->mem));
+    *row++ = virtual_text(
+        is_visible ? shared_text_shown(from->catalog, s->key.database, s->text, out->mem) : hidden);
     *row++ = virtual_number(c->calls);
     *row++ = virtual_number(c->rows);
     *row++ = virtual_number(c->errors > 0 ? c->errors : 0); /* a reset may precede a retry */
@@ -149,13 +152,14 @@ static void put_pg_statement(const struct virtual_source *from, const struct sta
     const struct statement_counts *c = &s->counts;
     struct datum *row = PG_ROW(out, stat_statements);
 
-    (void)from;
     row[pg_s_userid].i = s->key.role == 0 ? 0 : pg_role_oid(s->key.role);
     row[pg_s_dbid].i = s->key.database == 0 ? 0 : pg_database_oid_of(s->key.database);
     row[pg_s_toplevel].b = true;
     row[pg_s_queryid].null = !is_visible;
     row[pg_s_queryid].i = (int64_t)s->key.fingerprint;
-    pg_put_text(&row[pg_s_query], is_visible ? s->text : hidden);
+    pg_put_text(&row[pg_s_query],
+                is_visible ? shared_text_shown(from->catalog, s->key.database, s->text, out->mem)
+                           : hidden);
     row[pg_s_calls].i = c->calls;
     row[pg_s_total_exec_time] = ms((double)c->total_ns);
     row[pg_s_min_exec_time] = ms((double)c->min_ns);
