@@ -58,12 +58,16 @@ static bool takes(const struct func *f, size_t n)
 static void gather(const struct func_table *const *tables, size_t n_tables, const struct call *c,
                    struct candidates *out)
 {
+    uint16_t start = 0, own;
+
+    /* Every operator of a statement comes here, and two bytes are the whole name of most. */
+    memcpy(&start, c->name, c->name[0] != '\0' ? sizeof start : 0);
     out->n = 0;
     for (size_t t = 0; t < n_tables; t++) {
-        for (size_t i = 0; i < tables[t]->n; i++) {
-            const struct func *f = &tables[t]->items[i];
-
-            if (f->name[0] != c->name[0] || strcmp(f->name, c->name) != 0 || !takes(f, c->n))
+        for (const struct func *f = tables[t]->items, *end = f + tables[t]->n; f < end; f++) {
+            memcpy(&own, f->name, sizeof own);
+            if (own != start || (f->name[1] != '\0' && strcmp(f->name, c->name) != 0) ||
+                !takes(f, c->n))
                 continue;
             ASSERT(out->n < CANDIDATES_MAX);
             out->item[out->n++] = f;

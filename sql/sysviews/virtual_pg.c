@@ -28,6 +28,9 @@ static const struct pg_table *find(const char *schema, const char *name, int64_t
 {
     if (schema == NULL)
         schema = "pg_catalog"; /* which is looked at first, whatever search_path says */
+    /* Every table of every statement is looked for here first. */
+    if (name != NULL && strncmp(name, "pg_", 3) != 0 && strcmp(schema, "pg_catalog") == 0)
+        return NULL;
     for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++) {
         for (size_t i = 0; i < groups[g]->n; i++) {
             const struct pg_table *t = &groups[g]->items[i];
