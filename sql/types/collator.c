@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unicode/uchar.h>
 #include <unicode/ucol.h>
+#include <unicode/uiter.h>
 #include <unicode/uloc.h>
 #include <unicode/ustring.h>
 #include <xxhash.h>
@@ -21,7 +22,9 @@ enum {
     SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
     KEY_GUESS = 2,    /* bytes of a sort key for each byte of its text */
     KEY_GUESS_EXTRA = 16,
-    COMPARE_WORK = 8, /* how much more a byte costs than in a comparison of bytes */
+    LONG_TEXT = 16384,     /* UTF-16 units of a text whose sort key may be cut */
+    KEY_START = 64 * 1024, /* bytes of such a key that are made; far more than an index takes */
+    COMPARE_WORK = 8,      /* how much more a byte costs than in a comparison of bytes */
     /* It is below every byte that could continue the last level of a sort key. */
     TIE_BREAK = 0x01,
     OTHER_RELEASE = 0x55 /* begins the keys of collator_pretend_other_release() */
@@ -270,12 +273,28 @@ static int compare(const struct collator *c, struct bytes a, struct bytes b)
     return order == UCOL_EQUAL && c->deterministic ? bytes_cmp(a, b) : (int)order;
 }
 
+/* Appends the first `room` bytes of the sort key if it has so many, and returns whether it did. ICU
+ * stops there, while the whole key of a large value takes seconds and cannot be cancelled. */
+static bool put_key_start(struct buf *out, const struct collator *c, const UChar *text, int32_t n,
+                          int32_t room)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    uint32_t state[2] = {0, 0};
+    UCharIterator units;
+    int32_t len;
+
+    uiter_setString(&units, text, n);
+    len = ucol_nextSortKeyPart(c->icu, &units, state, buf_reserve(out, (size_t)room), room, &why);
+    ASSERT(U_SUCCESS(why));
+    if (len == room)
+        out->len += (size_t)room;
+    return len == room;
+}
+
 static void put_sort_key(struct buf *out, const struct collator *c, const UChar *text, int32_t n)
 {
     int32_t len = KEY_GUESS * n + KEY_GUESS_EXTRA, room;
 
-    if (opened.is_other_release)
-        buf_put_u8(out, OTHER_RELEASE);
     do {
         room = len;
         len = ucol_getSortKey(c->icu, text, n, buf_reserve(out, (size_t)room), room);
@@ -284,13 +303,16 @@ static void put_sort_key(struct buf *out, const struct collator *c, const UChar 
     out->len += (size_t)len - 1; /* without its terminator */
 }
 
-/* Appends bytes that are ordered as collated_cmp() orders the values. Indexes store them. */
-static void put_order(struct buf *out, const struct datum *d)
+/* Appends bytes that are ordered as collated_cmp() orders the values. Indexes store them. If there
+ * are more than `enough`, it may stop there, and then returns false. */
+static bool put_order(struct buf *out, const struct datum *d, int32_t enough)
 {
     const struct collator *c = opened.items[type_user_id(d->type)];
     UChar small[SHORT_TEXT], *wide = small;
     struct arena mem;
     struct bytes text;
+    bool is_whole;
+    int32_t n;
 
     arena_init(&mem, 0);
     text = comparable(d, &mem);
@@ -298,25 +320,36 @@ static void put_order(struct buf *out, const struct datum *d)
     small[0] = 0;
     if (text.len > SHORT_TEXT)
         wide = arena_alloc(&mem, text.len * sizeof *wide);
-    put_sort_key(out, c, wide, to_utf16(text, wide));
-    if (c->deterministic) {
+    n = to_utf16(text, wide);
+    if (opened.is_other_release)
+        buf_put_u8(out, OTHER_RELEASE);
+    is_whole = n <= LONG_TEXT || enough == INT32_MAX || !put_key_start(out, c, wide, n, enough);
+    if (is_whole)
+        put_sort_key(out, c, wide, n);
+    if (is_whole && c->deterministic) {
         buf_put_u8(out, TIE_BREAK);
         buf_put(out, text.ptr, text.len);
     }
     arena_fini(&mem);
+    return is_whole;
 }
 
-static int compare_keys(const struct datum *a, const struct datum *b)
+/* Makes the whole keys of long texts only if their starts do not decide. */
+static int compare_keys(const struct datum *a, const struct datum *b, int32_t enough)
 {
     struct buf of_a = {0}, of_b = {0};
+    bool is_whole = put_order(&of_a, a, enough);
     int order;
 
-    put_order(&of_a, a);
-    put_order(&of_b, b);
+    is_whole &= put_order(&of_b, b, enough);
+    if (!is_whole) {
+        of_a.len = of_a.len < (size_t)enough ? of_a.len : (size_t)enough;
+        of_b.len = of_b.len < (size_t)enough ? of_b.len : (size_t)enough;
+    }
     order = bytes_cmp(buf_bytes(&of_a), buf_bytes(&of_b));
     buf_fini(&of_a);
     buf_fini(&of_b);
-    return order;
+    return order != 0 || is_whole ? order : compare_keys(a, b, INT32_MAX);
 }
 
 int collated_cmp(const struct datum *a, const struct datum *b)
@@ -326,7 +359,7 @@ int collated_cmp(const struct datum *a, const struct datum *b)
 
     DCHECK(type_user_id(a->type) == type_user_id(b->type));
     if (opened.items[type_user_id(a->type)]->compares_keys)
-        return compare_keys(a, b);
+        return bytes_eq(a->s, b->s) ? 0 : compare_keys(a, b, KEY_START);
     arena_init(&mem, 0);
     order = compare(opened.items[type_user_id(a->type)], comparable(a, &mem), comparable(b, &mem));
     arena_fini(&mem);
@@ -338,8 +371,8 @@ uint64_t collated_hash(const struct datum *d)
     struct buf order = {0};
     uint64_t h;
 
-    put_order(&order, d);
-    h = XXH3_64bits(order.ptr, order.len);
+    (void)put_order(&order, d, KEY_START);
+    h = XXH3_64bits(order.ptr, order.len < KEY_START ? order.len : KEY_START);
     buf_fini(&order);
     return h;
 }
@@ -348,7 +381,7 @@ void collated_put_key(struct buf *out, const struct datum *d, enum key_dir dir)
 {
     struct buf order = {0};
 
-    put_order(&order, d);
+    (void)put_order(&order, d, KEY_START);
     key_put_bytes(out, buf_bytes(&order), dir);
     buf_fini(&order);
 }

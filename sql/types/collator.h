@@ -73,7 +73,8 @@ static inline struct datum datum_collated(struct datum value, unsigned collator)
     return value;
 }
 
-/* The operations of type_ops for strings whose type has a collator. */
+/* The operations of type_ops for strings whose type has a collator. A key may be cut after 64 kB.
+ * It then fits no index, and still compares correctly with every key that does. */
 int collated_cmp(const struct datum *a, const struct datum *b);
 uint64_t collated_hash(const struct datum *d);
 void collated_put_key(struct buf *out, const struct datum *d, enum key_dir dir);
