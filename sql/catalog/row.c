@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/catalog/index_collations.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/terms.h"
 #include "sql/types/type_ops.h"
 
@@ -12,6 +13,7 @@ enum field_kind { FIELD_INT = 0, FIELD_DOUBLE = 1, FIELD_BYTES = 2 };
 enum { FIELD_KIND_BITS = 2 };
 /* The tag of an integer in column 0. No table has that column, so row_decode() passes it. */
 enum { ROW_FORMAT_STAMP = 0 };
+_Static_assert((int)ROW_COPY_TAG == (int)FIELD_BYTES, "a copy is a field of bytes in column 0");
 
 static enum field_kind kind_of(enum sql_type type)
 {
@@ -637,15 +639,17 @@ static __attribute__((noinline)) enum status decode_reordered(const struct table
     return st;
 }
 
-/* Reads the format, the table's version and the stamp, and returns the stamp or 0. */
+/* Reads the format, the table's version and a stamp or a copy, and returns the stamp or 0. */
 static uint32_t read_head(struct rd *r)
 {
     (void)rd_u8(r);
     (void)rd_varint(r);
-    if (rd_left(r) == 0 || *r->ptr != ROW_FORMAT_STAMP)
+    if (rd_left(r) == 0 || (*r->ptr != ROW_FORMAT_STAMP && *r->ptr != ROW_COPY_TAG))
         return 0;
-    (void)rd_u8(r);
-    return (uint32_t)rd_varint(r);
+    if (rd_u8(r) == ROW_FORMAT_STAMP)
+        return (uint32_t)rd_varint(r);
+    (void)rd_bytes(r);
+    return 0;
 }
 
 struct bytes row_value_fields(struct bytes value)

@@ -15,6 +15,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/terms.h"
@@ -508,7 +509,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     k->rows = arena_alloc(mem, k->batch_max * sizeof *k->rows);
     k->want = arena_zalloc(mem, t->n_columns);
     for (uint16_t i = 0; i < t->n_columns; i++)
-        k->want[i] = computed || row_index_covers(t, ix, i);
+        k->want[i] = computed || row_index_covers(t, ix, i) || index_copies_rows(t, ix);
     st = computed ? bind_chunk(k, settings, mem, err) : ST_OK;
     k->env.cancel = k->limits.cancel;
     k->env.deadline_mono_ns = k->limits.deadline_mono_ns;

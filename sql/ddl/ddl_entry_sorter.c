@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/terms.h"
 #include "sql/exec/entry_size.h"
 #include "sql/exec/exec_sorter.h"
@@ -55,7 +56,7 @@ static enum status add_entry(struct entry_list *l, const struct table *t, const 
 
     buf_put(&l->bytes, &h, sizeof h);
     buf_put(&l->bytes, key.ptr, key.len);
-    row_value(&l->bytes, t, ix, row);
+    row_value_to_store(&l->bytes, t, ix, row);
     h.value_len = (uint32_t)(l->bytes.len - start - sizeof h - key.len);
     memcpy(l->bytes.ptr + start, &h, sizeof h);
     l->n++;

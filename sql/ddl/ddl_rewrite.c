@@ -8,6 +8,7 @@
 #include "sql/bind/session_calls.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_busy.h"
@@ -285,7 +286,7 @@ static void take_new_type(const struct rewrite *w, const struct table *t, struct
     column->domain_items = false;
     column->default_sql = column->default_sql == NULL ? NULL : w->default_sql;
     for (uint32_t i = 0; i < t->n_indexes; i++) {
-        if (row_index_covers(t, &t->indexes[i], at))
+        if (row_index_covers(t, &t->indexes[i], at) || index_copies_rows(t, &t->indexes[i]))
             ((struct index *)(uintptr_t)&copy->indexes[i])->id = w->first_index + i;
     }
 }

@@ -13,6 +13,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
@@ -29,6 +30,7 @@ enum { ROWS_PER_CLOCK = 256 };
 /* Of a set of entries, whatever their order. */
 struct digest {
     uint64_t n, sum;
+    uint64_t copies; /* the sum over the copies of rows, which an entry may lack */
 };
 
 struct checker {
@@ -299,6 +301,29 @@ out:
     return st;
 }
 
+/* Adds c->row as the copy in the entry with that key, if it is small enough for one. */
+static void digest_copy(struct checker *c, struct bytes key, struct digest *d)
+{
+    struct digest one = {0};
+
+    buf_reset(&c->value);
+    if (row_copy_put(&c->value, c->t, c->row))
+        digest_add(&one, key, buf_bytes(&c->value));
+    d->copies += one.sum;
+}
+
+/* Decodes the copy of a row, which may be older than the table's columns. */
+static enum status decode_copy(struct checker *c, struct bytes copy, struct datum *out,
+                               struct err *err)
+{
+    bool *want = memcpy(arena_alloc(c->mem, c->t->n_columns), c->all, c->t->n_columns);
+    int row_id = table_row_id(c->t);
+
+    want[row_id] = false;
+    out[row_id] = datum_null(c->t->columns[row_id].type);
+    return row_decode(c->t, &c->t->indexes[0], bytes_of(NULL, 0), copy, want, out, c->mem, err);
+}
+
 static enum status digest_row(struct checker *c, const struct index *pk, struct bytes key,
                               struct bytes value, void *arg, struct err *err)
 {
@@ -319,6 +344,8 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
             continue;
         TRY(expected_entry(c, &c->t->indexes[i], c->row, err));
         digest_add(&wanted[i], buf_bytes(&c->key), buf_bytes(&c->value));
+        if (index_copies_rows(c->t, &c->t->indexes[i]))
+            digest_copy(c, buf_bytes(&c->key), &wanted[i]);
     }
 out:
     return st;
@@ -327,10 +354,17 @@ out:
 static enum status digest_entry(struct checker *c, const struct index *ix, struct bytes key,
                                 struct bytes value, void *arg, struct err *err)
 {
-    (void)c;
-    (void)ix;
+    struct bytes copy = index_copies_rows(c->t, ix) ? row_copy_of(value) : bytes_of(NULL, 0);
+    struct digest *found = arg;
+
     (void)err;
-    digest_add(arg, key, value);
+    digest_add(found, key, value);
+    if (copy.len == 0)
+        return ST_OK;
+    if (decode_copy(c, copy, c->row, NULL) == ST_OK)
+        digest_copy(c, key, found);
+    else
+        found->copies++; /* pass 2 reports it */
     return ST_OK;
 }
 
@@ -437,6 +471,26 @@ out:
     return st;
 }
 
+/* L5: returns whether the entry has a copy that differs from c->row. */
+static bool has_stale_copy(struct checker *c, const struct index *ix, struct bytes value)
+{
+    struct bytes copy = index_copies_rows(c->t, ix) ? row_copy_of(value) : bytes_of(NULL, 0);
+    struct datum *copied = arena_alloc(c->mem, c->t->n_columns * sizeof *copied);
+    struct buf is = {0}, was = {0};
+    bool differs;
+
+    if (copy.len == 0)
+        return false;
+    if (decode_copy(c, copy, copied, NULL) != ST_OK)
+        return true;
+    row_value(&is, c->t, &c->t->indexes[0], c->row);
+    row_value(&was, c->t, &c->t->indexes[0], copied);
+    differs = !bytes_eq(buf_bytes(&is), buf_bytes(&was));
+    buf_fini(&is);
+    buf_fini(&was);
+    return differs;
+}
+
 /* The row that an entry names has other values, or there is none. */
 static enum status judge_entry(struct checker *c, const struct index *ix, const struct datum *said,
                                struct bytes key, struct bytes value, struct err *err)
@@ -459,7 +513,8 @@ static enum status judge_entry(struct checker *c, const struct index *ix, const 
         return judge_term(c, ix, key, err);
     TRY(expected_entry(c, ix, c->row, err));
     if (bytes_eq(buf_bytes(&c->key), key)) {
-        if (!bytes_eq(row_value_fields(buf_bytes(&c->value)), row_value_fields(value)))
+        if (!bytes_eq(row_value_fields(buf_bytes(&c->value)), row_value_fields(value)) ||
+            has_stale_copy(c, ix, value))
             st = report(c, ix, "stale", said, "the row has other values", err);
         return st;
     }
@@ -609,6 +664,8 @@ static enum status check_indexes(struct checker *c, struct err *err)
         found = (struct digest){0};
         TRY(visit(c, ix, digest_entry, &found, err));
         if (found.n == wanted[i].n && found.sum == wanted[i].sum) {
+            if (found.copies != wanted[i].copies)
+                TRY(visit(c, ix, find_stale, NULL, err));
             TRY(check_conflicts(c, ix, err));
             continue;
         }

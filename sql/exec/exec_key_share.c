@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/exec/exec_int.h"
 
 struct kept_entry {
@@ -80,8 +81,9 @@ static enum status keep_all_entries(struct node *n, const struct rte *r, struct 
     const struct table *t = r->table;
     enum status st = ST_OK;
 
+    /* Every update rewrites an entry that copies its row, and no foreign key can refer to one. */
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes && l->n > 0; ix++)
-        if (ix->unique && !ix->primary && index_is_plain_key(t, ix))
+        if (ix->unique && !ix->primary && index_is_plain_key(t, ix) && !index_copies_rows(t, ix))
             TRY(keep_entries(n, r, ix, l, err));
 out:
     return st;

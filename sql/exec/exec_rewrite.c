@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "sql/catalog/row_copy.h"
+
 /* The declared primary key takes the place of the index over the row id. */
 static void lead_with_key(struct index *indexes, size_t *io_n)
 {
@@ -32,7 +34,7 @@ struct table rewrite_target(const struct table *t, struct arena *mem)
     target.changes = false; /* no stream reads the copy before it becomes the table */
     target.rewrite = (struct table_rewrite){0};
     for (uint32_t i = 0; i < t->n_indexes; i++) {
-        if (!row_index_covers(t, &t->indexes[i], at))
+        if (!row_index_covers(t, &t->indexes[i], at) && !index_copies_rows(t, &t->indexes[i]))
             continue;
         indexes[target.n_indexes] = t->indexes[i];
         indexes[target.n_indexes++].id = t->rewrite.first_index + i;

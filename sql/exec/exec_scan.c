@@ -12,6 +12,7 @@
 #include "sql/exec/exec_push.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/limits.h"
+#include "sql/plan/plan_row_copies.h"
 #include "sql/services/activity/usage.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
@@ -613,23 +614,25 @@ static enum status row_key_of_entry(struct node *n, struct bytes entry, struct b
     return st == ST_OK ? row_key(key, t, &t->indexes[0], slots, err) : st;
 }
 
-/* The rows behind the next entries. */
-static enum status read_ahead(struct node *n, struct datum *slots, struct err *err)
+/* Reads the rows behind this entry, which is the current one, and behind the next ones. */
+static enum status read_ahead(struct node *n, struct bytes entry, struct bytes value,
+                              struct datum *slots, struct err *err)
 {
     struct lookups *l = &n->scan.rows;
-    struct bytes entry, value;
     enum status st = ST_OK;
 
     lookups_begin(n->run, l, lookups_more(l, n->scan.limit_hint));
-    while (!lookups_full(l)) {
+    for (;;) {
+        TRY(row_key_of_entry(n, entry, value, slots, err));
+        lookups_add(l, buf_bytes(&n->run->o.pool->key));
+        if (lookups_full(l))
+            break;
         arena_reset(n->row_mem);
         TRY(run_check(n->run, err));
         st = next_entry(n, &entry, &value, err);
-        if (st == ST_NOTFOUND && l->n > 0)
+        if (st == ST_NOTFOUND)
             break;
         TRY(st);
-        TRY(row_key_of_entry(n, entry, value, slots, err));
-        lookups_add(l, buf_bytes(&n->run->o.pool->key));
     }
     TRY(lookups_read(n, l, lock_of(n), err));
 out:
@@ -673,10 +676,17 @@ enum status scan_show(struct node *n, const struct mvcc_item *row, struct err *e
 static enum status next_row(struct node *n, struct datum *slots, struct err *err)
 {
     const struct mvcc_item *item = lookups_next(&n->scan.rows);
+    struct bytes entry, value, copy;
     enum status st = ST_OK;
 
     if (item == NULL) {
-        TRY(read_ahead(n, slots, err));
+        TRY(next_entry(n, &entry, &value, err));
+        if (plan_reads_row_copies(n->plan->scan.rte, n->plan->scan.index) &&
+            (copy = row_copy_of(value)).len > 0) {
+            n->scan.row_key = entry;
+            return scan_show(n, &(struct mvcc_item){.value = copy, .found = true}, err);
+        }
+        TRY(read_ahead(n, entry, value, slots, err));
         item = lookups_next(&n->scan.rows);
     }
     if (!item->found)

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/row_copy.h"
 #include "sql/catalog/terms.h"
 #include "sql/exec/entry_size.h"
 #include "sql/exec/exec_exclusion.h"
@@ -251,7 +252,7 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
         return change_terms(w, ix, false, NULL, row, err);
     TRY(entry_key(w, &w->pool->key, ix, row, err));
     buf_reset(&w->pool->value);
-    row_value(&w->pool->value, w->table, ix, row);
+    row_value_to_store(&w->pool->value, w->table, ix, row);
     TRY(entry_check_size(ix, w->pool->value.len, err));
     if (ix->primary && !w->is_copy) /* a rewrite repeats an update as a delete and an insert */
         TRY(txn_begin_row(w->txn, buf_bytes(&w->pool->key), err));
@@ -320,10 +321,12 @@ static enum status check_free(struct write_env *w, const struct index *ix,
 }
 
 /* True if the entry's value must be written although its key stays: it holds columns that keys do not give
- * back exactly (1.0 and 1.00 are one key), and those of INCLUDE. */
+ * back exactly (1.0 and 1.00 are one key), those of INCLUDE, and a copy of the row (L5). */
 static bool value_may_differ(const struct table *t, const struct index *ix, const struct datum *old,
                              const struct datum *fresh)
 {
+    if (index_copies_rows(t, ix))
+        return true;
     for (size_t i = 0; i < ix->n_parts; i++) {
         uint16_t c = ix->parts[i].column;
 

@@ -5,6 +5,7 @@
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/row.h"
 #include "sql/plan/plan_int.h"
+#include "sql/plan/plan_row_copies.h"
 
 /* Parts in the order in which entries really stand: a non-unique index goes on with the primary key. */
 static size_t effective_parts(const struct table *t, const struct index *ix, struct index_part *out)
@@ -240,12 +241,25 @@ static double row_cost(struct planner *p, const struct rte *r, const struct acce
     /* Entries are narrower than rows, but a whole index is only read if nothing else speaks for the table. */
     if (a->index_only)
         return lock + 1.01;
+    if (plan_reads_row_copies(r, a->index)) /* large rows have no copy */
+        return 1.5;
     return lock + 1 + (plan_knows(p, r) ? COST_FETCH : COST_FETCH_GUESSED);
 }
 
 double plan_sort_cost(double rows)
 {
     return rows * (COST_SORT + 0.1 * log2(rows + 1));
+}
+
+double plan_order_cost(const struct wanted_order *order, double rows)
+{
+    double cost = order->n > 0 ? plan_sort_cost(rows) : 0;
+
+    for (size_t i = 0; i < order->n; i++) {
+        if (type_collator(order->exprs[order->items[i].target]->type) != 0)
+            return cost + rows * log2(rows + 1); /* ICU compares as slowly as a row is read */
+    }
+    return cost;
 }
 
 /* What the path is worth where rows are wanted in an order, and perhaps only the first few. found: that pass all conditions. */
@@ -256,10 +270,10 @@ static double rank_of(struct planner *p, const struct query *q, const struct wan
 
     if (a->ordering.met < order->n) {
         if (!order->partial || a->ordering.met == 0 || a->ordering.last_part == NULL)
-            return a->cost + plan_sort_cost(rows);
+            return a->cost + plan_order_cost(order, rows);
         limit += plan_rows_per_group(p, q, a->ordering.last_part); /* the last row's ties */
         if (limit >= rows)
-            return a->cost + plan_sort_cost(rows);
+            return a->cost + plan_order_cost(order, rows);
     }
     if (limit == 0 || limit >= rows)
         return a->cost;
@@ -432,7 +446,7 @@ static bool try_inverted(struct planner *p, struct search *w, const struct index
         return false;
     a->cost = COST_OPEN + a->rows * row_cost(p, r, a);
     a->ordering.met = w->order->from;
-    a->rank = a->cost + (w->order->n > 0 ? plan_sort_cost(a->rows) : 0);
+    a->rank = a->cost + plan_order_cost(w->order, a->rows);
     if (rows < ROWS_EXPECTED)
         a->rank *= ROWS_EXPECTED / rows;
     return true;

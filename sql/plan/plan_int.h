@@ -275,6 +275,8 @@ static inline bool access_is_steady(const struct bx *e)
 /* Which of the scan's filters can be asked of entries, before anything is copied or looked up. */
 void access_split_filters(struct planner *p, struct plan *scan);
 double plan_sort_cost(double rows);
+/* Returns the cost of sorting the rows into the order, with its collations; 0 if it has no items. */
+double plan_order_cost(const struct wanted_order *order, double rows);
 /* Rows of the table that pass all that is asked of it, for one combination of rows of the relations given. */
 double plan_relation_rows(struct planner *p, const struct query *q, unsigned rte,
                           const struct pool *pool, rel_set avail);

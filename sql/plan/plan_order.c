@@ -577,7 +577,7 @@ const struct join_way *order_joins(struct planner *p, const struct query *q, str
     any = &all->best[ANY_ORDER];
     in_order = &all->best[IN_ORDER];
     if (in_order->kind == WAY_NONE ||
-        worth(&w, in_order, IN_ORDER) >= any->total + (order->n > 0 ? plan_sort_cost(rows) : 0))
+        worth(&w, in_order, IN_ORDER) >= any->total + plan_order_cost(order, rows))
         return any;
     return in_order;
 }

@@ -92,7 +92,7 @@ static void try_cond(struct planner *p, const struct query *q, unsigned rte,
         cost += s->access.cost;
         rank += s->access.rank;
         several |= s->access.index != u->sides[0].access.index || s->access.n_terms > 0;
-        if (rank + (order->n > 0 ? plan_sort_cost(rows) : 0) >= io->rank)
+        if (rank + plan_order_cost(order, rows) >= io->rank)
             return;
     }
     if (!several)
@@ -100,7 +100,7 @@ static void try_cond(struct planner *p, const struct query *q, unsigned rte,
     *io = (struct access){.united = u,
                           .rows = rows,
                           .cost = cost,
-                          .rank = rank + (order->n > 0 ? plan_sort_cost(rows) : 0),
+                          .rank = rank + plan_order_cost(order, rows),
                           .ordering.met = order->from}; /* the sides' rows mix */
     io->used[io->n_used++] = (struct answered){.cond = cond, .exact = true};
 }
