@@ -5,6 +5,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/collated.h"
 #include "sql/bind/index_names.h"
+#include "sql/bind/named.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
@@ -239,6 +240,8 @@ static bool lacks_array_nulls(const struct func_env *env)
 static enum status note_literal(struct binder *b, const struct expr *at, const struct datum *v,
                                 struct err *err)
 {
+    if (v->type == TYPE_REGCLASS && !v->null)
+        bind_note_named(b, pg_id(v->i));
     if (b->opts->uses == NULL || at == NULL || v->null)
         return ST_OK;
     if (bind_literal_names(v->type))

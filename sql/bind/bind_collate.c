@@ -2,6 +2,7 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/collated.h"
+#include "sql/bind/named.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/collations.h"
 #include "sql/func/agg_within.h"
@@ -21,6 +22,7 @@ static enum status find_written(struct binder *b, const struct qual_name *name, 
         return ST_REJECT;
     }
     binder_shared(b)->named = hash_add(binder_shared(b)->named, *out);
+    bind_note_named(b, collation_object_id(*out));
     if (o->uses == NULL || collation_object_id(*out) == 0)
         return ST_OK;
     use = arena_alloc(b->mem, sizeof *use);

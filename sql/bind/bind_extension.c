@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/named.h"
 #include "sql/catalog/extension.h"
 #include "sql/types/type_name.h"
 
@@ -51,6 +52,7 @@ static void note_use(struct binder *b, const struct expr_func *f, const struct e
 {
     struct bind_type_use *use;
 
+    bind_note_named(b, e->id);
     if (b->opts->uses == NULL)
         return;
     use = arena_alloc(b->mem, sizeof *use);

@@ -7,10 +7,12 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
+#include "sql/bind/named.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_names.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
@@ -326,13 +328,37 @@ enum bind_reach bind_column_reaches(const struct bind_options *opts, const struc
     return shared.n_labels > 0 ? REACH_BY_NAME : reach;
 }
 
+void bind_note_named(struct binder *b, uint32_t id)
+{
+    const struct catalog *c = b->opts->catalog;
+    const struct extension *e;
+    struct bind_named named;
+
+    if (id == 0 || !b->opts->by_names || !binder_shared(b)->lists_named)
+        return;
+    e = extension_by_id(id);
+    named = (struct bind_named){e != NULL ? extension_installed(c, e) : catalog_object_by_id(c, id),
+                                b->shared->named_objects};
+    if (named.object != NULL)
+        b->shared->named_objects = ARENA_COPY(b->mem, &named, 1, 0);
+}
+
+const struct bind_named *bind_column_names(const struct bind_options *opts, const struct table *t,
+                                           const struct column *c)
+{
+    struct bind_shared shared = {.lists_named = true};
+
+    (void)bind_routines(opts, t, c, &shared); /* those so far count */
+    return shared.named_objects;
+}
+
 /* The number of a field is a constant, and a comparison has its collation. */
 static void add_meaning(void *arg, const struct bx *e, unsigned level)
 {
     uint64_t *sum = arg;
 
     (void)level;
-    *sum = hash_add(hash_add(*sum, e->type), e->decl.collation);
+    *sum = hash_add(hash_add(hash_add(*sum, e->type), (uint32_t)e->typmod), e->decl.collation);
     if (e->kind == BX_CONST && e->type == TYPE_INT4 && !e->konst.null)
         *sum = hash_add(*sum, (uint64_t)e->konst.i);
 }

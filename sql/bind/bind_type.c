@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
+#include "sql/bind/named.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -26,6 +27,7 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
     if (id == 0)
         return st;
     binder_shared(b)->named = hash_add(binder_shared(b)->named, id);
+    bind_note_named(b, id);
     if (!is_by_id(name) && extension_by_id(id) == NULL) {
         const struct object *o = catalog_object_by_id(b->opts->catalog, id);
 

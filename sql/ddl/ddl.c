@@ -15,6 +15,7 @@
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_composite.h"
+#include "sql/ddl/ddl_computed.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_interleave.h"
@@ -181,18 +182,28 @@ static enum status follow_logging(struct change *c, struct err *err)
     return st;
 }
 
-/* The function of an index may read a field of a table's row type. */
-static enum status check_changed_fields(const struct change *c, struct err *err)
+enum status ddl_check_written_tables(const struct change *c, struct err *err)
 {
+    bool compared = false;
+    enum status st = ST_OK;
+
     for (const struct touched *x = c->touched; x != NULL; x = x->next) {
         const struct object *was = catalog_object_by_id(c->named, x->id);
+        struct object now = {.kind = OBJECT_TABLE, .id = x->id, .table = x->now};
 
-        if (was != NULL && x->now != NULL && x->now == ddl_latest(c, x->now) &&
-            row_type_common_fields(was, &(struct object){.table = x->now}) <
-                row_type_count_fields(was))
-            return ddl_check_meanings(c, was, err); /* it compares the whole change */
+        if (x->now == NULL || x->now != ddl_latest(c, x->now))
+            continue;
+        now.schema = x->now->schema;
+        now.name = x->now->name;
+        TRY(ddl_check_relation_name(c, &now, err));
+        if (was != NULL && row_type_common_fields(was, &now) < row_type_count_fields(was) &&
+            !compared) {
+            TRY(ddl_check_meanings(c, was, err));
+            compared = true; /* that compares the whole change */
+        }
     }
-    return ST_OK;
+out:
+    return st;
 }
 
 /* Each index of such a table is cut at each value that has a policy. */
@@ -223,8 +234,8 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
     if (o->env->stmt != NULL &&
         (o->env->stmt->kind == STMT_CREATE_TABLE || o->env->stmt->kind == STMT_ALTER_TABLE))
         TRY(follow_logging(c, err));
-    if (o->env->stmt != NULL && o->env->stmt->kind == STMT_ALTER_TABLE)
-        TRY(check_changed_fields(c, err));
+    if (o->env->stmt != NULL)
+        TRY(ddl_check_written_tables(c, err));
 out:
     watch_into(c->watch, watching);
     return st;
@@ -450,13 +461,15 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
     own.after_builtin = comes_after_builtin(c, o);
     if (catalog_is_temp(o->id))
         ddl_pin_temp_object(c, &own);
-    if (database == 0 || database == CATALOG_THE_DATABASE)
-        return catalog_put_object(c->txn, &own, err);
-    if (o->kind == OBJECT_SCHEMA)
-        own.schema = database;
-    if (o->kind == OBJECT_DATABASE && o->id == CATALOG_THE_DATABASE)
-        own.id = database;
-    return catalog_put_object(c->txn, &own, err);
+    if (database != 0 && database != CATALOG_THE_DATABASE) {
+        if (o->kind == OBJECT_SCHEMA)
+            own.schema = database;
+        if (o->kind == OBJECT_DATABASE && o->id == CATALOG_THE_DATABASE)
+            own.id = database;
+    }
+    st = catalog_put_object(c->txn, &own, err);
+    return st == ST_OK && object_has(o, OBJECT_IS_RELATION) ? ddl_check_relation_name(c, o, err)
+                                                            : st;
 }
 
 struct datum ddl_row_id(struct change *c, struct arena *mem)

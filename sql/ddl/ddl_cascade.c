@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/array.h"
+#include "sql/bind/named.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/trigger.h"
@@ -252,42 +253,73 @@ static bool is_about(const struct catalog *c, const struct ref_link *l, struct d
     return on.column != 0 ? l->ref->column == on.column : on.index == NULL;
 }
 
-/* Does a function's body lead an expression of the part to call f by its name? */
-static bool part_reaches(const struct bind_options *opts, const struct table *t,
-                         const struct ref *r, const struct object *f)
+/* Returns an object that goes and that a function's body leads the column to name, or NULL.
+ * With a function f, only that counts; without, all but functions do. */
+static const struct object *lost_name(const struct drop_set *d, const struct table *t,
+                                      const struct column *k, const struct object *f)
+{
+    const struct change *c = d->c;
+    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+
+    if (f != NULL)
+        return bind_column_reaches(&opts, t, k, f) == REACH_BY_NAME ? f : NULL;
+    for (const struct bind_named *n = bind_column_names(&opts, t, k); n != NULL; n = n->next) {
+        if (goes(d, n->object->id))
+            return n->object;
+    }
+    return NULL;
+}
+
+static const struct object *lost_by_part(const struct drop_set *d, const struct table *t,
+                                         const struct ref *r, const struct object *f)
 {
     const struct index *ix = r->part == PART_INDEX ? &t->indexes[r->at] : NULL;
+    const struct object *lost = NULL;
 
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; lost == NULL && i < t->n_columns; i++) {
         bool in_part = ix != NULL ? index_has_part(ix, i) || (ix->partial && ix->where == i)
                        : r->part == PART_KEY ? partition_key_has(t, t->columns[i].id)
                                              : i == r->at;
 
-        if (in_part && bind_column_reaches(opts, t, &t->columns[i], f) == REACH_BY_NAME)
-            return true;
+        if (in_part)
+            lost = lost_name(d, t, &t->columns[i], f);
     }
-    return false;
+    return lost;
 }
 
 /* A body that is a string has no references, as in PostgreSQL. But the values of an index, a
  * generated column or a partition key must stay computable, so those bodies are searched too. */
-static void add_indirect_callers(struct drop_set *d, const struct object *f)
+static void add_indirect_users(struct drop_set *d, const struct object *f)
 {
     const struct catalog *c = d->c->catalog;
-    const struct bind_options opts = {.catalog = c, .env = d->c->env->env, .mem = d->c->mem};
 
     for (size_t i = c->n_objects; i-- > 0;) {
         const struct object *o = &c->objects[i];
-        struct refs all = o->table != NULL ? refs_of(c, o) : (struct refs){0};
+        struct refs all = o->table != NULL && !d->marks[i] ? refs_of(c, o) : (struct refs){0};
 
         for (size_t k = all.n; k-- > 0;) {
             const struct ref *r = &all.items[k];
+            const struct object *lost = NULL;
 
             if ((r->part == PART_GENERATED || r->part == PART_INDEX || r->part == PART_KEY) &&
-                refs_run_code(c, (struct refs){r, 1}) && part_reaches(&opts, o->table, r, f))
-                follow(d, o, r, (struct drop_target){.object = f});
+                refs_run_code(c, (struct refs){r, 1}))
+                lost = lost_by_part(d, o->table, r, f);
+            if (lost != NULL)
+                follow(d, o, r, (struct drop_target){.object = lost});
         }
     }
+}
+
+/* One search serves all objects that go, and is repeated while it adds more of them. */
+static void add_users_of_names(struct drop_set *d)
+{
+    struct uses *watching = ddl_begin_search(d->c);
+
+    for (size_t n = 0; n < d->objects.n && d->c->env->temp_id == NULL;) {
+        n = d->objects.n;
+        add_indirect_users(d, NULL);
+    }
+    ddl_end_search(d->c, watching);
 }
 
 /* The newest dependents come first, as in PostgreSQL. */
@@ -302,7 +334,7 @@ static void add_dependents(struct drop_set *d, struct drop_target on)
     }
     add_foreign_keys(d, 0, on); /* those that refer to a table above a partition */
     if (on.object->function != NULL)
-        add_indirect_callers(d, on.object);
+        add_indirect_users(d, on.object);
     ddl_end_search(d->c, watching);
 }
 
@@ -594,6 +626,7 @@ static enum status finish(struct drop_set *d, struct err *err)
     struct ddl_env silent = *env;
     enum status st;
 
+    add_users_of_names(d);
     forget_covered(d);
     if (d->found.n > 0 && !d->cascade)
         return refuse(d, err);
@@ -637,17 +670,6 @@ static enum status check_identity(const struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
-/* Such objects have no references from the functions that name them in a string. */
-static bool are_named_in_bodies(const struct object *const *objects, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (!object_is_type(objects[i]) && objects[i]->collation == NULL &&
-            objects[i]->kind != OBJECT_EXTENSION)
-            return false;
-    }
-    return n > 0;
-}
-
 enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
                              bool cascade, struct err *err)
 {
@@ -661,7 +683,7 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
     for (size_t i = 0, n_added = d.objects.n; i < n_added; i++)
         add_dependents(&d, (struct drop_target){.object = d.objects.items[i]});
     TRY(finish(&d, err));
-    if (!cascade && are_named_in_bodies(objects, n))
+    if (!cascade && n > 0 && objects[0]->kind == OBJECT_EXTENSION) /* for its operators */
         TRY(ddl_check_meanings(c, objects[0], err));
 out:
     drop_set_fini(&d);

@@ -2,9 +2,11 @@
  * Computed columns: what indexes are over that is no column, and the conditions of partial ones. They are hidden, no row has them,
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
+#include "sql/ddl/ddl_computed.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/named.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
@@ -266,6 +268,22 @@ static bool is_still_computed(const struct catalog *after, const struct table *t
     return same != NULL && (same->computed_sql != NULL || same->generated_sql != NULL);
 }
 
+static bool calls_function(const struct column *k)
+{
+    const char *sql = k->computed_sql != NULL ? k->computed_sql : k->generated_sql;
+
+    return sql != NULL && strstr(sql, NAMES_FUNCTION) != NULL;
+}
+
+static enum status refuse_change(const struct object *changed, const struct table *t,
+                                 struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                   "the change of %s %s would alter a function that an index or a generated "
+                   "column of table %s calls",
+                   object_kind_name(changed->kind), changed->name, t->name);
+}
+
 /* The bodies of functions are texts, in which a name means whatever has that name today. */
 enum status ddl_check_meanings(const struct change *c, const struct object *changed,
                                struct err *err)
@@ -284,11 +302,9 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
         const struct table *t = c->named->tables[i];
 
         for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
-            const char *sql = k->computed_sql != NULL ? k->computed_sql : k->generated_sql;
             uint64_t before, now;
 
-            if (sql == NULL || strstr(sql, NAMES_FUNCTION) == NULL ||
-                (t->schema == changed->id && is_staging_name(changed->name)))
+            if (!calls_function(k) || (t->schema == changed->id && is_staging_name(changed->name)))
                 continue;
             if (after == NULL)
                 TRY(ddl_catalog_so_far(c, &after, err));
@@ -301,20 +317,59 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
             now = bind_column_meaning(&is, t, k);
             if (before == now || ((before == 0 || now == 0) && may_fail(c, changed, t)))
                 continue;
-            if (before == 0) /* after a DROP with CASCADE, this is the only repair */
+            if (before == 0) /* it repairs a DROP that an earlier release allowed */
                 ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                            "table %s has values that were computed with an earlier %s of this "
                            "name; run CHECK TABLE",
                            t->name, object_kind_name(changed->kind));
             else
-                TRY(err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                            "the change of %s %s would alter a function that an index or a "
-                            "generated column of table %s calls",
-                            object_kind_name(changed->kind), changed->name, t->name));
+                TRY(refuse_change(changed, t, err));
         }
     }
 out:
     catalog_unref(after);
+    ddl_end_search(c, watching);
+    return st;
+}
+
+static bool is_named_by(const struct change *c, const struct object *o, const struct table *t)
+{
+    const struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+
+    for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+        for (const struct bind_named *n = calls_function(k) ? bind_column_names(&opts, t, k) : NULL;
+             n != NULL; n = n->next) {
+            if (n->object->id == o->id)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A body looks for a name in its function's schema and then in public, so only a namesake in public
+ * can be shadowed. */
+enum status ddl_check_relation_name(const struct change *c, const struct object *now,
+                                    struct err *err)
+{
+    struct uses *watching = ddl_begin_search(c);
+    const struct object *was = catalog_object_by_id(c->named, now->id);
+    const struct object *namesake =
+        catalog_object(c->named, catalog_schema(c->named, CATALOG_SCHEMA), now->name);
+    enum status st = ST_OK;
+
+    if (c->env->temp_id != NULL ||
+        (was != NULL && was->schema == now->schema && strcmp(was->name, now->name) == 0))
+        goto out;
+    for (size_t i = 0;
+         was != NULL && !schema_is_staged(c->named, was->schema) && i < c->named->n_tables; i++) {
+        const struct table *t = c->named->tables[i];
+
+        if (is_named_by(c, was, t) && !may_fail(c, was, t))
+            TRY(refuse_change(was, t, err));
+    }
+    if (namesake != NULL && namesake->schema != now->schema)
+        st = ddl_check_meanings(c, now, err);
+out:
     ddl_end_search(c, watching);
     return st;
 }

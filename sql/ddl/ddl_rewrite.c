@@ -13,6 +13,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_computed.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/exec/exec_rewrite.h"
 
@@ -336,6 +337,7 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
             TRY(ddl_forget(c, t, t->indexes[i].id, err));
     }
     TRY(put_table(c, copy, err));
+    TRY(ddl_check_written_tables(c, err));
     w->slice->job.state = JOB_DONE;
     TRY(job_save(w->slice, c->txn, err));
 out:
