@@ -532,6 +532,8 @@ static enum status lex_dollar_string(struct lexer *lx, size_t tag_len, struct to
 
 /* ---- operators ---- */
 
+enum { OPERATOR_SCAN_MAX = 64 };
+
 static int single_char(int c)
 {
     switch (c) {
@@ -594,7 +596,8 @@ static void lex_operator(struct lexer *lx, struct token *out)
     size_t len = 0;
     bool strange = false;
 
-    while (is_operator(peek(lx, len))) {
+    /* Otherwise each sign of a long run would scan all of it. No operator has so long a name. */
+    while (is_operator(peek(lx, len)) && (strange || len < OPERATOR_SCAN_MAX)) {
         int next = peek(lx, len + 1);
 
         if (len > 0 &&
