@@ -246,6 +246,16 @@ static enum status check_partitions(const struct making *m, struct err *err)
     return err_hint(err, "Add the key to all of them in an earlier statement.");
 }
 
+/* A dump does not list the foreign keys that partitions inherit. One of them may have come first,
+ * and taken the name that a partition's own key had. */
+static void rename_inherited(struct building *b, const char *name)
+{
+    struct constraint *k = (struct constraint *)(uintptr_t)table_constraint(b->t, name); /* ours */
+
+    if (k != NULL && k->foreign != NULL && k->parent_id != 0 && !ddl_checks_bodies(b->c))
+        k->name = free_constraint_name(b->c, b->t, NULL, "fkey");
+}
+
 enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *def, struct err *err)
 {
     const struct references *r = def->references;
@@ -256,8 +266,10 @@ enum status ddl_add_foreign_key(struct building *b, const struct foreign_def *de
     if (r->match == MATCH_PARTIAL)
         return reject_at(err, def->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "MATCH PARTIAL not yet implemented");
-    if (def->name != NULL)
+    if (def->name != NULL) {
+        rename_inherited(b, def->name);
         TRY(ddl_constraint_name_free(b->t, def->name, err));
+    }
     TRY(names_check_usage(b->c->catalog, b->c->env->env->path, r->table.schema, err));
     if (temp_guard_covers(b->c->env->env->path, &r->table))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,

@@ -420,8 +420,10 @@ static void print_select(struct printer *p, const struct select_stmt *s, const s
     }
 }
 
-static void print_values(struct printer *p, const struct query *q)
+static void print_values(struct printer *p, const struct query *q, const struct column *names)
 {
+    for (size_t c = 0; names != NULL && c < q->n_visible; c++) /* VALUES has no aliases */
+        p->failed |= strcmp(q->names[c], names[c].name) != 0;
     put(p, " VALUES ");
     for (size_t r = 0; r < q->n_rows; r++) {
         put(p, r > 0 ? ", (" : "(");
@@ -506,7 +508,7 @@ static void print_query(struct printer *p, const struct select_stmt *s, const st
     if (p->failed)
         ; /* nobody will read on */
     else if (s->kind == SELECT_VALUES)
-        print_values(p, q);
+        print_values(p, q, named ? names : NULL);
     else if (s->kind == SELECT_SETOP)
         print_setop(p, s, q, names, named);
     else
