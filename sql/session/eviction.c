@@ -134,6 +134,7 @@ static bool is_displaced_now(const void *session)
     return is;
 }
 
+/* A read-only transaction may finish, so that no owner can end a dump of its database. */
 void eviction_round(struct sql_database *db)
 {
     activities_end_if(db->activities, is_displaced_now);

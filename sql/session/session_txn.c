@@ -279,6 +279,8 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
     }
     TRY(st);
     activity_begin_txn(s->activity, txn_id_of(s->txn), mode == TXN_READ_ONLY, s->env.txn_us);
+    if (s->never_writes || (mode == TXN_READ_ONLY && s->state != SESSION_IDLE))
+        activity_spare_txn(s->activity);
     if (s->local != NULL)
         txn_use_local(s->txn, s->local);
 out:

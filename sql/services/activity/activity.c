@@ -136,8 +136,16 @@ void activity_begin_txn(struct activity *a, struct txn_id id, bool reads, int64_
     pthread_mutex_lock(&a->mu);
     a->txn = id;
     a->txn_reads = reads;
+    a->txn_is_spared = false;
     a->txn_us = start_us;
     a->n_writes = 0;
+    pthread_mutex_unlock(&a->mu);
+}
+
+void activity_spare_txn(struct activity *a)
+{
+    pthread_mutex_lock(&a->mu);
+    a->txn_is_spared = true;
     pthread_mutex_unlock(&a->mu);
 }
 
@@ -219,7 +227,12 @@ void activities_end_if(struct activities *as, bool (*is_due)(const void *session
 {
     pthread_mutex_lock(&as->mu);
     for (struct activity *a = as->first; a != NULL; a = a->next) {
-        if (a->o.end != NULL && is_due(a->o.session)) {
+        bool is_spared;
+
+        pthread_mutex_lock(&a->mu);
+        is_spared = a->txn.start != 0 && a->txn_is_spared;
+        pthread_mutex_unlock(&a->mu);
+        if (a->o.end != NULL && !is_spared && is_due(a->o.session)) {
             a->o.end(a->o.end_arg);
             a->o.cancel(a->o.session);
         }

@@ -83,6 +83,7 @@ struct activity_rest {
 };
 void activity_rest(struct activity *a, const struct activity_rest *now);
 void activity_begin_txn(struct activity *a, struct txn_id id, bool reads, int64_t start_us);
+void activity_spare_txn(struct activity *a); /* activities_end_if() lets it finish */
 void activity_end_txn(struct activity *a);
 
 /* A session's part in waits for advisory locks. A field that does not apply is zero. */

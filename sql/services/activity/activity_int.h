@@ -22,6 +22,7 @@ struct activity {
     int64_t state_us, statement_us, txn_us;
     struct txn_id txn;
     bool txn_reads;
+    bool txn_is_spared;
     uint64_t n_writes;
     struct activity_advisory advisory;
     char application[ACTIVITY_NAME_MAX + 1];
