@@ -280,6 +280,7 @@ static struct foreign *foreign_of(struct run *r)
                                               .pool = r->o.pool,
                                               .lock = TXN_LOCK_SHARED,
                                               .replica = r->o.trigger_mode == TRIGGERS_REPLICA,
+                                              .restores = r->o.trigger_mode == TRIGGERS_OFF,
                                               .deferred = r->o.deferred,
                                               .run = r,
                                               .moved = r->o.moved,

@@ -182,12 +182,12 @@ static bool is_disabled(const struct table *t, uint32_t child, uint32_t constrai
     return t->foreign_keys_off && t->n_disabled_keys == 0;
 }
 
-/* For writes to `t`. Only statements skip foreign keys; validations do not. An interleaved row
+/* For writes to `t`. Only statements skip foreign keys; validations and restores do not. An interleaved row
  * cannot be stored without its parent. */
 static bool is_enforced(const struct foreign *f, const struct table *t, uint32_t child,
                         const struct constraint *k)
 {
-    bool off = f->e.replica || (is_disabled(t, child, k->id) && f->e.run != NULL);
+    bool off = f->e.replica || (is_disabled(t, child, k->id) && f->e.run != NULL && !f->e.restores);
 
     return !off || k->foreign->interleaved;
 }

@@ -68,6 +68,7 @@ struct foreign_env {
     void *arg;
     bool no_actions;                  /* every foreign key counts as NO ACTION */
     bool replica;                     /* session_replication_role: only interleaving is enforced */
+    bool restores;                    /* disabled keys are enforced too */
     bool only_foreign;                /* keys are not looked at */
     struct deferred_checks *deferred; /* NULL: nothing may wait */
     struct run *run;                  /* whose actions fire triggers; or NULL */

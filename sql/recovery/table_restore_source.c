@@ -362,7 +362,8 @@ static enum status open_any_backups(struct planning *p, struct err *err)
         (opened == ST_OK &&
          strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
         return opened;
-    if (r->ts == BACKUP_NEWEST && (opened != ST_OK || p->source->ts >= own.restored_to))
+    if (r->ts == BACKUP_NEWEST &&
+        (opened != ST_OK || (p->source->ts >= own.restored_to && p->source->ts >= own.promoted_at)))
         return opened;
     if (r->ts != BACKUP_NEWEST && opened == ST_OK)
         TRY(primary_since(p, &since, err));

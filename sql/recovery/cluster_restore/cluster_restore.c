@@ -172,6 +172,7 @@ enum status cluster_restore_status(struct cluster_restore *r, const struct txn_p
     out->destination = state->destination;
     out->source = state->source;
     out->restored_to = state->applied;
+    out->promoted_at = state->promoted_at;
     out->lag_ns = lag_ns(r, state);
     out->warning = state->warning;
     out->skip_sequences = state->skip_sequences;

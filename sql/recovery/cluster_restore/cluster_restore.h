@@ -95,6 +95,7 @@ struct restore_status {
     enum cluster_mode_kind mode;
     const char *destination, *source; /* of the last restore */
     tstamp restored_to;               /* the source's timestamp that was last applied completely */
+    tstamp promoted_at;               /* when a standby was last promoted; or 0 */
     int64_t lag_ns;                   /* of a standby: from restored_to until now */
     const char *warning;              /* of the promotion */
     uint64_t skip_sequences;

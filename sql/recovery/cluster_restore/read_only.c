@@ -1,6 +1,7 @@
 /* A cluster stops accepting writes when it is told to, or when it finds a fence in its folder. */
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
+#include "recovery/format/database_folder.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 
 enum { FENCE_RETRY_S = 30 }; /* after a destination could not be read */
@@ -147,38 +148,30 @@ void fence_check_after_start(struct cluster_restore *r)
                             : INT64_MAX;
 }
 
-static enum status read_promotion_time(struct txn *t, void *out, struct err *err)
-{
-    struct restore_state state;
-    struct arena mem;
-    enum status st;
-
-    arena_init(&mem, 0);
-    st = restore_state_get(t, TXN_LOCK_NONE, &mem, &state, err);
-    *(tstamp *)out = st == ST_OK ? state.promoted_at : 0;
-    arena_fini(&mem);
-    return st == ST_NOTFOUND ? ST_OK : st;
-}
-
 enum status cluster_restore_admit_backup(struct cluster_restore *r,
                                          const struct backup_folder *folder,
                                          tstamp *out_promoted_at, struct err *err)
 {
     const struct txn_patience how = {.cancel = folder->cancel};
-    struct cluster_mode mode;
+    struct backup_folder of_cluster = *folder; /* that of a database has no fence */
+    struct restore_status status;
+    struct arena mem;
     enum status st;
 
-    TRY(cluster_mode_latest(r->o.cache, r->o.space, &how, &mode, err));
-    if (cluster_mode_is_loading(mode.kind)) {
+    arena_init(&mem, 0);
+    TRY(cluster_restore_status(r, &how, &mem, &status, err));
+    if (cluster_mode_is_loading(status.mode)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "cannot back up a cluster whose mode is %s", cluster_mode_name(mode.kind));
-        return cluster_mode_explain(mode.kind, err);
+                      "cannot back up a cluster whose mode is %s", cluster_mode_name(status.mode));
+        TRY(cluster_mode_explain(status.mode, err));
     }
-    TRY(restore_transact(r, TXN_READ_ONLY, read_promotion_time, out_promoted_at, &how, err));
+    *out_promoted_at = status.promoted_at;
+    of_cluster.cluster_id = database_folder_cluster(folder->cluster_id, &mem);
     /* The backup itself reports a destination that cannot be read. */
-    if (mode.kind != CLUSTER_MODE_FENCED && fence_probe(r, *folder, err) == ST_OK)
+    if (status.mode != CLUSTER_MODE_FENCED && fence_probe(r, of_cluster, err) == ST_OK)
         TRY(switch_mode(r, CLUSTER_MODE_FENCED, &how, err));
 out:
+    arena_fini(&mem);
     return st;
 }
 

@@ -190,13 +190,25 @@ out:
     return st;
 }
 
-static bool has_tables_of(const struct catalog *c, const struct feeding *f)
+/* While it has another name, an heir may have the old one. */
+static bool keeps_name(const struct later_positions *all, const struct object *o,
+                       const struct catalog *in)
+{
+    const struct object *other = catalog_object_by_id(in, o->id);
+
+    return other != NULL && strcmp(other->name, o->name) == 0 &&
+           strcmp(catalog_schema_name(in, other->schema),
+                  catalog_schema_name(all->all, o->schema)) == 0;
+}
+
+static bool keeps_names(const struct later_positions *all, const struct feeding *f,
+                        const struct catalog *in)
 {
     for (size_t i = 0; i < f->n_columns; i++) {
-        if (catalog_object_by_id(c, f->columns[i].table->id) == NULL)
+        if (!keeps_name(all, f->columns[i].table, in))
             return false;
     }
-    return true;
+    return keeps_name(all, f->sequence, in);
 }
 
 /* Returns whether any sequence has yet to be seen as it was. Any change may have restarted it. A
@@ -212,7 +224,7 @@ static bool mark_complete(struct later_positions *all, const struct restore_sour
         if (!p->is_seen)
             p->seen_at = at->ts;
         p->is_seen |= catalog_object_by_id(c, p->of.sequence->id) != NULL;
-        p->is_complete |= is_unchanged(p->of.sequence, c) && has_tables_of(c, &p->of);
+        p->is_complete |= is_unchanged(p->of.sequence, c) && keeps_names(all, &p->of, c);
         is_missing |= !p->is_complete;
     }
     return is_missing;

@@ -1,4 +1,4 @@
-/* Warns of collations and row types that a restored definition finds by name, and that differ. */
+/* Warns of collations, domains and row types that a restored definition finds by name, and that differ. */
 #include "base/text.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/names.h"
@@ -42,6 +42,26 @@ static bool has_other_collation(const struct restore_check *c, const struct obje
     return false;
 }
 
+/* Expressions that name objects hold their ids, which may differ without a change of meaning. */
+static bool same_rule(const char *was, const char *is)
+{
+    if (was == NULL || is == NULL)
+        return was == is;
+    return strcmp(was, is) == 0 || strstr(was, "\"meridian.") != NULL;
+}
+
+static bool same_rules(const struct domain *was, const struct domain *is)
+{
+    bool same = was->not_null == is->not_null && same_rule(was->default_sql, is->default_sql);
+
+    for (size_t i = 0; same && i < was->n_checks; i++) {
+        same = false;
+        for (size_t k = 0; k < is->n_checks; k++)
+            same |= same_rule(was->checks[i].sql, is->checks[k].sql);
+    }
+    return same;
+}
+
 /* A cast assigns the fields by position. A column of such a type is refused instead. */
 static void compare_cast(const struct search *s, const struct object *was, const struct object *is)
 {
@@ -78,6 +98,12 @@ static void compare_targets(const struct search *s, const struct object *of, str
                                          "%s %s compares text differently today, which changes the "
                                          "order of values and which of them are equal",
                                          object_kind_name(was->kind), check_shown(c, was)));
+        if (was->domain != NULL && is->domain != NULL && was->id != is->id &&
+            !same_rules(was->domain, is->domain))
+            c->warn(c->arg,
+                    arena_printf(c->then->mem,
+                                 "domain %s had another default, check or NOT NULL at the source",
+                                 check_shown(c, was)));
     }
 }
 
