@@ -588,10 +588,17 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
     struct view_def unnamed = *v;
     struct buf out = {0};
     const char *text = NULL, *sql;
+    bool is_printed;
 
     unnamed.n_columns = 0; /* their names are put where they belong */
     sql = kept_query_show(from->catalog, from->env, &unnamed, from->mem);
-    if (print_view(from, sql, v, &out))
+    is_printed = print_view(from, sql, v, &out);
+    if (!is_printed && strstr(sql, "VALUES") != NULL) { /* it needs a query around it for them */
+        buf_reset(&out);
+        sql = kept_query_show(from->catalog, from->env, v, from->mem);
+        is_printed = print_view(from, sql, v, &out);
+    }
+    if (is_printed)
         text = names_show_types(
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
