@@ -1,4 +1,4 @@
-/* Warns of collations, domains and row types that a restored definition finds by name, and that differ. */
+/* Warns of collations and types that a restored definition finds by name, and that differ. */
 #include "base/text.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/names.h"
