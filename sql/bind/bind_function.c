@@ -5,6 +5,7 @@
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/staged_overloads.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
@@ -187,6 +188,9 @@ static enum status add_candidate(struct call *c, struct candidate *k, struct err
     for (size_t i = 0; i < c->n_candidates; i++) {
         struct candidate *other = candidate_of(c->candidates[i]);
 
+        if (c->b->opts->staging != NULL &&
+            staged_copy_hides(c->b->opts->catalog, &other->func, &k->func, c->types))
+            return ST_OK;
         if (memcmp(other->func.user_args, k->func.user_args, c->n * sizeof *c->types) != 0)
             continue;
         if (domain_fit(c, k) > domain_fit(c, other))

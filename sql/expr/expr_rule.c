@@ -154,6 +154,16 @@ static bool repeats_cast(const struct bx *e)
            arg->typmod == e->typmod;
 }
 
+/* A cast to a domain implies that of a string to its base type. In a copy of a schema, the name of a user's type
+ * would mean the type's copy, which a domain of another schema does not accept. */
+static const struct bx *without_base_cast(const struct bx *arg)
+{
+    bool is_implied = arg->kind == BX_CAST && type_user_id(arg->type) != 0 &&
+                      type_info(arg->cast.arg->type)->category == 'S';
+
+    return is_implied ? arg->cast.arg : arg;
+}
+
 /* With a cast just below it is one cast to a type with a modifier. */
 static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
 {
@@ -167,7 +177,7 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
         enum sql_type type = type_user(TYPE_ENUM, domain->id);
 
         open(p);
-        print_inside(p, arg, e, false);
+        print_inside(p, without_base_cast(arg), e, false);
         close(p);
         put_type(p, domain->of_items ? type_array_of(type) : type, -1);
     } else if (e->typmodded.context != CAST_EXPLICIT && !implicit)

@@ -1,5 +1,6 @@
 #include "sql/recovery/restore/compare.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -66,6 +67,47 @@ static const char *with_casts_on_items(const char *sql, struct arena *mem)
     return buf_finish(&out, mem);
 }
 
+static const char *name_end(const char *at)
+{
+    while (isalnum((unsigned char)*at) || *at == '_' || *at == '"')
+        at = step(at);
+    return at;
+}
+
+/* Keywords are printed in upper case, and the words of a type in lower case. */
+static const char *type_end(const char *at)
+{
+    for (at = name_end(at);; at = name_end(at)) {
+        size_t n_modifier = *at == '(' ? strspn(at + 1, "0123456789,") : 0;
+
+        if (*at == '.' || (*at == ' ' && islower((unsigned char)at[1])))
+            at++;
+        else if (*at == '[' && at[1] == ']')
+            at += strlen("[]");
+        else if (n_modifier > 0 && at[1 + n_modifier] == ')')
+            at += n_modifier + strlen("()");
+        else
+            return at;
+    }
+}
+
+/* As in PostgreSQL, a bare literal in a subquery is printed with a cast, which names its column once
+ * that text is bound. The names of a view's own columns are compared separately. */
+static const char *without_names_of_casts(const char *sql, struct arena *mem)
+{
+    struct buf out = {0};
+
+    for (const char *next; *sql != '\0'; sql = next) {
+        bool is_cast = strncmp(sql, "::", strlen("::")) == 0;
+
+        next = is_cast ? type_end(sql + strlen("::")) : step(sql);
+        buf_put(&out, sql, (size_t)(next - sql));
+        if (is_cast && strncmp(next, " AS ", strlen(" AS ")) == 0)
+            next = name_end(next + strlen(" AS "));
+    }
+    return buf_finish(&out, mem);
+}
+
 /* A view is printed as its query alone, which hides the columns that it was created with. */
 static void add_columns(struct definitions *d, const struct object *o, struct arena *mem)
 {
@@ -83,10 +125,13 @@ void definitions_add(struct definitions *d, const struct dump_statement *stateme
                      struct arena *mem)
 {
     static const char *const views[] = {"CREATE VIEW ", "CREATE MATERIALIZED VIEW "};
+    const char *sql = statement->sql;
 
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return;
-    *ARRAY_PUSH(d) = with_casts_on_items(statement->sql, mem);
+    if (strstr(sql, "SELECT ") != NULL)
+        sql = without_names_of_casts(sql, mem);
+    *ARRAY_PUSH(d) = with_casts_on_items(sql, mem);
     for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
         if (strncmp(statement->sql, views[i], strlen(views[i])) == 0)
             add_columns(d, statement->of, mem);
