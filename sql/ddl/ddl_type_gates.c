@@ -1,4 +1,6 @@
-/* The version gates of built-in types that release 0.1.0 cannot read in a descriptor. */
+/* The version gates of the built-in objects that earlier releases cannot use in a descriptor. */
+#include <stdio.h>
+
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/matview.h"
@@ -8,6 +10,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/find_word.h"
+#include "sql/parse/newer_builtins.h"
 #include "sql/types/multirange.h"
 #include "txn/admin/version.h"
 
@@ -84,6 +87,41 @@ static bool stores_sample(const struct object *o)
            (o->policy != NULL && (samples(o->policy->using) || samples(o->policy->check)));
 }
 
+struct builtin_search {
+    struct arena *mem;
+    const char *found;
+};
+
+static void search_text(void *arg, const char *sql, const struct bind_uses *uses)
+{
+    struct builtin_search *s = arg;
+
+    (void)uses;
+    if (s->found == NULL)
+        s->found = sql_find_newer_builtin(sql, s->mem);
+}
+
+/* The new built-in objects share the gate of multiranges, which are among them. */
+static enum status require_builtins(const struct change *c, const struct object *o, struct err *err)
+{
+    const struct txn_patience how = ddl_patience(c->env);
+    struct builtin_search search = {.mem = c->mem};
+    enum status st;
+
+    if (version_allows(txn_cluster_version(c->env->space), FEATURE_MULTIRANGES) ||
+        catalog_is_temp(o->table != NULL ? o->table->id : o->id))
+        return ST_OK;
+    refs_each_text(c->catalog, o, search_text, &search);
+    if (search.found == NULL)
+        return ST_OK;
+    st = cluster_require(c->env->space, FEATURE_MULTIRANGES, &how, err);
+    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        (void)snprintf(err->msg, sizeof err->msg,
+                       "%.80s in a stored definition requires cluster version %u", search.found,
+                       feature_version(FEATURE_MULTIRANGES));
+    return st;
+}
+
 enum status ddl_require_types(const struct change *c, const struct object *o, struct err *err)
 {
     const struct function_def *f = o->function;
@@ -119,6 +157,7 @@ enum status ddl_require_types(const struct change *c, const struct object *o, st
     if (!version_allows(txn_cluster_version(c->env->space), FEATURE_COMPOSITE_TYPES) &&
         (o->composite != NULL || casts_to_row_type(c, o)))
         TRY(cluster_require(c->env->space, FEATURE_COMPOSITE_TYPES, &how, err));
+    TRY(require_builtins(c, o, err));
 out:
     return st;
 }
