@@ -77,6 +77,8 @@ enum reason err_released_reason(const struct err *err)
         {SQLSTATE_OBJECT_IN_USE, "read leases", REASON_MERGE_BLOCKED},
         {SQLSTATE_OBJECT_IN_USE, "did not persist", REASON_MERGE_BLOCKED},
         {SQLSTATE_CANNOT_CONNECT_NOW, "that the job needs", REASON_PARKED_AT_DEADLINE},
+        /* This release's wording, for answers that have no reason code yet. */
+        {SQLSTATE_CANNOT_CONNECT_NOW, "passed during a wait", REASON_PARKED_AT_DEADLINE},
     };
 
     for (size_t i = 0; i < sizeof released / sizeof released[0]; i++) {

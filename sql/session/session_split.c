@@ -105,7 +105,7 @@ static enum status merge_when_free(struct session *s, struct bytes at,
     }
 }
 
-/* The transaction layer words a wait that reaches its deadline for jobs, which retry. */
+/* The transaction layer does not know what the wait that reached its deadline was for. */
 static enum status split_at(struct session *s, struct bytes at, const struct txn_patience *how,
                             struct err *err)
 {

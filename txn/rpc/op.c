@@ -590,7 +590,7 @@ static enum status check_wanted(const struct op *op, int64_t now, struct err *er
         (void)err_set_for(err, op->phase == OP_PARKED ? REASON_PARKED_AT_DEADLINE : REASON_NONE,
                           ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                           op->phase == OP_PARKED
-                              ? "another transaction holds a lock that the job needs"
+                              ? "the deadline passed during a wait for a lock, a lease or a commit"
                               : "the operation did not finish before its deadline");
         return op_say_cause(op, now, err);
     }

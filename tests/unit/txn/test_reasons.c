@@ -46,6 +46,9 @@ static const struct released {
     {REASON_MERGE_BLOCKED, MERGE("their nodes did not persist the merge in time")},
     {REASON_PARKED_AT_DEADLINE, ST_RETRY, "57P03",
      "another transaction holds a lock that the job needs"},
+    /* 0.3.0 before finalization */
+    {REASON_PARKED_AT_DEADLINE, ST_RETRY, "57P03",
+     "the deadline passed during a wait for a lock, a lease or a commit"},
 };
 
 /* An answer as both releases write it. */
