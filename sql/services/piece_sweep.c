@@ -54,18 +54,16 @@ static enum status look(struct txn *t, void *arg, struct err *err)
     return find_piece(s, t, n - 1, TXN_LOCK_NONE, &s->has_pieces, err);
 }
 
-/* The schema lease keeps the transaction from committing after the mode has changed. */
-static enum status require_writable(const struct sweep *s, struct txn *t, struct err *err)
+static enum status require_writable(const struct sweep *s, struct txn_schema_lease *out_lease,
+                                    struct err *err)
 {
-    struct txn_schema_lease lease;
     struct catalog *c = NULL;
     enum status st;
 
-    TRY(catalog_cache_current(s->db->cache, s->how, &lease, &c, err));
+    TRY(catalog_cache_current(s->db->cache, s->how, out_lease, &c, err));
     if (catalog_mode(c).kind != CLUSTER_MODE_READ_WRITE)
         TRY(err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                     "the cluster accepts no writes"));
-    (void)txn_set_schema(t, &lease); /* only a read-only transaction refuses a lease */
 out:
     catalog_unref(c);
     return st;
@@ -75,9 +73,12 @@ static enum status delete_batch(struct txn *t, void *arg, struct err *err)
 {
     struct sweep *s = arg;
     const size_t n = large_n_pieces(s->of->stub);
+    struct txn_schema_lease lease;
     enum status st;
 
-    TRY(require_writable(s, t, err));
+    /* The schema lease keeps the transaction from committing after the mode has changed. */
+    TRY(require_writable(s, &lease, err));
+    (void)txn_set_schema(t, &lease); /* only a read-only transaction refuses a lease */
     txn_in_background(t);
     for (size_t i = s->first; i < s->first + BATCH_PIECES && i < n; i++) {
         bool found;
@@ -93,8 +94,10 @@ out:
 static enum status sweep_value(struct sweep *s, struct err *err)
 {
     struct txn_space *space = s->db->opts.space;
+    struct txn_schema_lease lease;
     enum status st;
 
+    TRY(require_writable(s, &lease, err)); /* a restore may not have loaded the stub yet */
     TRY(txn_run(space, (struct txn_work){look, s, .mode = TXN_READ_ONLY}, s->how, err));
     for (s->first = 0; s->has_pieces && s->first < large_n_pieces(s->of->stub);
          s->first += BATCH_PIECES)

@@ -56,6 +56,15 @@ struct bytes large_owner_of(struct bytes key)
     return bytes_of(key.ptr, key.len - LARGE_KEY_SUFFIX);
 }
 
+struct large_stub large_stub_through(struct bytes key, struct bytes value)
+{
+    if (large_kind_of(value) != LARGE_PIECE || large_owner_of(key).len == 0 ||
+        key.ptr[key.len - 1] > LARGE_PIECES_MAX)
+        return (struct large_stub){0};
+    return (struct large_stub){be64_get(value.ptr + sizeof magic + 1),
+                               key.ptr[key.len - 1] * (size_t)LARGE_PIECE_BYTES};
+}
+
 static size_t piece_len(struct large_stub s, size_t i)
 {
     size_t left = s.len - i * LARGE_PIECE_BYTES;

@@ -48,6 +48,9 @@ struct large_stub large_get_stub(struct bytes value);
 bool large_is_piece_of(struct large_stub s, struct bytes value);
 /* Copies piece i to its place among the s.len bytes at `to`. Returns false for another piece. */
 bool large_take_piece(struct large_stub s, size_t i, struct bytes piece, uint8_t *to);
+/* Returns the stub of a value that ends with this piece, as if the piece were full. Its length is 0
+ * if the row is no piece. */
+struct large_stub large_stub_through(struct bytes key, struct bytes value);
 /* Returns the key whose piece this key would be, or nothing if it has another form. */
 struct bytes large_owner_of(struct bytes key);
 

@@ -6,19 +6,64 @@
 
 enum { ID_SUFFIX = 1 + sizeof(uint64_t) };
 
+static void put_entry(struct buf *entry, struct buf *value, struct bytes key,
+                      struct large_stub stub)
+{
+    mvcc_region_key(entry, MVCC_REGION_STUBS, key);
+    buf_put_u8(entry, 0x00);
+    be64_put(buf_extend(entry, sizeof stub.id), stub.id);
+    large_put_stub(value, stub);
+}
+
 enum status mvcc_list_stub(struct engine_editor *ed, struct bytes key, struct large_stub stub,
                            struct err *err)
 {
     struct buf entry = {0}, value = {0};
     enum status st;
 
-    mvcc_region_key(&entry, MVCC_REGION_STUBS, key);
-    buf_put_u8(&entry, 0x00);
-    be64_put(buf_extend(&entry, sizeof stub.id), stub.id);
-    large_put_stub(&value, stub);
+    put_entry(&entry, &value, key, stub);
     st = engine_edit_put(ed->c, buf_bytes(&entry), buf_bytes(&value), err);
     buf_fini(&entry);
     buf_fini(&value);
+    return st;
+}
+
+/* Returns ST_NOTFOUND unless the entry exists and has at least this length. */
+static enum status find_covering(struct engine *e, struct bytes entry, size_t len, struct err *err)
+{
+    struct engine_cursor *c = NULL;
+    enum status st;
+
+    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    TRY(engine_find(c, entry, err));
+    if (large_kind_of(engine_value(c)) != LARGE_STUB || large_get_stub(engine_value(c)).len < len)
+        st = ST_NOTFOUND;
+out:
+    engine_cursor_close(c);
+    return st;
+}
+
+enum status mvcc_list_piece(struct engine *e, struct bytes key, struct bytes value, struct err *err)
+{
+    const struct large_stub stub = large_stub_through(key, value);
+    struct buf entry = {0}, listed = {0};
+    struct engine_txn *x = NULL;
+    enum status st;
+
+    if (stub.len == 0)
+        return ST_OK;
+    put_entry(&entry, &listed, large_owner_of(key), stub);
+    st = find_covering(e, buf_bytes(&entry), stub.len, err);
+    if (st != ST_NOTFOUND)
+        goto out;
+    TRY(engine_begin(e, &x, err));
+    TRY(engine_put(x, ENGINE_DATA, buf_bytes(&entry), buf_bytes(&listed), err));
+    st = engine_commit(x, ENGINE_NOSYNC, err);
+    x = NULL;
+out:
+    engine_abort(x);
+    buf_fini(&entry);
+    buf_fini(&listed);
     return st;
 }
 

@@ -574,6 +574,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                               .destinations = o->destinations,
                                               .topology = &sv->topology,
                                               .upgrade = sv->upgrade,
+                                              .engine = store_engine(sv->store),
                                               .cluster_name = o->cluster,
                                               .log = log,
                                               .metrics = sv->metrics,

@@ -21,6 +21,8 @@ struct cluster_restore;
 struct upgrade;
 
 /* Everything is borrowed. */
+struct engine;
+
 struct cluster_restore_options {
     struct txn_space *space;
     struct jobs *jobs; /* gets two kinds: none may run yet */
@@ -28,6 +30,7 @@ struct cluster_restore_options {
     const struct destinations *destinations;
     const struct topology_source *topology;
     struct upgrade *upgrade;
+    struct engine *engine; /* this node's, which lists the large values that it loads (T48) */
     /* Is set, atomically, from when this node finds a fence until the cluster's mode says so. That
      * takes up to a schema lease after a crash, and the node's sessions must not write meanwhile.
      */

@@ -15,6 +15,7 @@
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "sql/recovery/cluster_restore/row_source.h"
 #include "storage/mvcc/mvcc_export.h"
+#include "storage/mvcc/mvcc_stubs.h"
 #include "txn/admin/dropped_spans.h"
 #include "txn/admin/shown.h"
 #include "txn/admin/version.h"
@@ -221,6 +222,16 @@ static enum status write_row(struct loader *l, struct merge *m, const struct bac
     return err->st;
 }
 
+/* T48: the source may not have swept the piece yet. A failure costs only its space. */
+static void list_if_piece(const struct loader *l, const struct backup_record *row)
+{
+    struct err why;
+
+    if (l->r->o.engine != NULL && large_kind_of(row->value) == LARGE_PIECE &&
+        mvcc_list_piece(l->r->o.engine, row->key, row->value, &why) != ST_OK)
+        log_err(l->r->o.log, LOG_DEBUG, "pieces.sweep_failed", &why);
+}
+
 /* Makes the lowest key equal on both sides, and moves past it. */
 static enum status merge_key(struct loader *l, struct merge *m, int order, struct err *err)
 {
@@ -233,6 +244,7 @@ static enum status merge_key(struct loader *l, struct merge *m, int order, struc
     } else {
         if (order < 0 || !bytes_eq(row->value, m->from_target.value))
             TRY(write_row(l, m, row, err));
+        list_if_piece(l, row);
         mvcc_digest_add_row(&m->digest, row->key, 0, row->value);
         TRY(row_source_next(&m->source, &m->from_source, err));
     }
