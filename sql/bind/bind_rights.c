@@ -6,6 +6,7 @@
 #include "sql/bind/bind_access.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/lost_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
@@ -200,23 +201,6 @@ static bool has_column(const struct table *t, uint32_t id)
     return false;
 }
 
-/* Returns whether the table, or one of its partitions, was truncated or rewritten, or has left. */
-static bool has_lost_rows(const struct bind_rights *whose, const struct table *then)
-{
-    const struct table *now = catalog_table_by_id(whose->catalog, then->id);
-
-    if (now == NULL || then->indexes[0].id != now->indexes[0].id)
-        return true;
-    for (size_t i = 0; then->partitioning != NULL && i < then->partitioning->n; i++) {
-        uint32_t id = then->partitioning->items[i].table;
-
-        if (has_lost_rows(whose, catalog_table_by_id(whose->bound, id)) ||
-            catalog_table_by_id(whose->catalog, id)->partition_of != then->id)
-            return true;
-    }
-    return false;
-}
-
 /* Rights of today may have been given because it has ceased to show something: a view was replaced, rows were written anew, a column was dropped. */
 static bool showed_more(const struct bind_access *a, const struct object *now)
 {
@@ -231,7 +215,7 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
         if (use.rights != 0 && !has_column(now->table, use.id))
             return true;
     }
-    return has_lost_rows(a->whose, then->table);
+    return table_has_lost_rows(a->whose->bound, then->table, a->whose->catalog);
 }
 
 /* A call by name reaches another function after a rename, so that counts as a replacement. */

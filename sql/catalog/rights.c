@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -34,6 +35,14 @@ bool rights_owns(const struct catalog *c, uint32_t role, const struct object *o)
     return role != ROLES_UNOWNED_ID && (role == o->owner || roles_has_rights_of(c, role, o->owner));
 }
 
+/* A staged object lacks today's row-level security, and a materialized view cannot have any. */
+static bool is_closed_by_restore(const struct catalog *c, const struct object *o)
+{
+    return is_staging_name(o->kind == OBJECT_SCHEMA ? o->name
+                                                    : catalog_schema_name(c, o->schema)) ||
+           (object_is_matview(o) && o->owner == ROLES_UNOWNED_ID);
+}
+
 /* What pg_read_all_data and pg_write_all_data add to the rights that are held. */
 static unsigned data_rights(const struct catalog *c, uint32_t role, const struct object *o,
                             unsigned held)
@@ -48,7 +57,7 @@ static unsigned data_rights(const struct catalog *c, uint32_t role, const struct
         added |= reads;
     if ((writes & ~held) != 0 && roles_has_rights_of(c, role, ROLES_WRITE_ALL_DATA_ID))
         added |= writes;
-    return added & rights_of_kind(o->kind);
+    return added == 0 || is_closed_by_restore(c, o) ? 0 : added & rights_of_kind(o->kind);
 }
 
 unsigned rights_held(const struct catalog *c, uint32_t role, const struct object *o, bool grantable)

@@ -64,6 +64,7 @@ enum status table_restore_check_tablets(const struct session *s, const struct ca
 enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
 
 struct dependent;
+struct last_state;
 
 struct restore_guard {
     struct ddl_guard of_changes;
@@ -86,6 +87,7 @@ struct restore_run {
     struct catalog *named; /* `then` with the staged names; a reference, or NULL */
     bool *omitted;         /* for each object of `named`: it could not be created */
     struct later_positions later;
+    const struct last_state *last_states; /* for a copy, of each of the request's tables; or NULL */
     struct session *session; /* of the first superuser, in the database that is written */
     struct restore_guard guard;
 
@@ -180,7 +182,9 @@ const char *restore_zone_of_checks(const struct restore_run *run);
 /* Warns of the faults that CHECK TABLE finds. 23514 for a row in the wrong partition. */
 enum status restore_verify_constraints(struct restore_run *run, struct err *err) MRD_CHECKED;
 
-/* table_restore_copy.c: RT8, for the staged objects, in the session's transaction. */
+/* table_restore_copy.c: sets `run->last_states`, outside a transaction. */
+enum status restore_prepare_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* RT8, for the staged objects, in the session's transaction. */
 enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* table_restore_publish.c: gives the staged objects their names and dependents, in the session's
  * transaction. */

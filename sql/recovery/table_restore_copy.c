@@ -3,7 +3,11 @@
  * left out its privileges, its expiry and its foreign keys to tables in use.
  */
 #include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
+#include "sql/catalog/lost_rows.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
@@ -12,6 +16,7 @@
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/last_states.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/recovery/table_restore.h"
@@ -154,6 +159,62 @@ static const struct object *next_successor(const struct copy *c, const struct ca
     return (*io_at)++ == 0 ? restore_namesake(run->then, c->was, now, &run->mem) : NULL;
 }
 
+/* The rule of historical reads: the table may have been handed over because of that. */
+static bool shows_more_to_owner(const struct copy *c, const struct catalog *now,
+                                const struct object *original)
+{
+    const struct table *was = c->was->table;
+
+    if (roles_is_superuser(now, original->owner) || rights_owns(now, original->owner, c->was))
+        return false;
+    for (const struct column *k = was->columns; k < was->columns + was->n_columns; k++) {
+        if (!k->hidden && table_find_column(original->table, k->id) == NULL)
+            return true;
+    }
+    return table_has_lost_rows(c->run->then, was, now);
+}
+
+static struct last_state last_state_of(const struct copy *c)
+{
+    const struct restore_run *run = c->run;
+
+    for (size_t i = 0; run->last_states != NULL && i < run->request.n_tables; i++) {
+        if (run->request.tables[i].source == c->was->id && run->last_states[i].is_known)
+            return run->last_states[i];
+    }
+    return (struct last_state){.owner = c->was->owner};
+}
+
+static bool has_row_security(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->n_tables; i++) {
+        if (c->tables[i]->row_security)
+            return true;
+    }
+    return false;
+}
+
+/* Returns why the copy must not belong to the owner that it would get otherwise, or NULL. Through
+ * functions, a materialized view may have read any table. */
+static const char *why_unowned(const struct copy *c, const struct catalog *now,
+                               const struct object *original)
+{
+    const struct restore_run *run = c->run;
+
+    if (original != NULL)
+        return shows_more_to_owner(c, now, original)
+                   ? "it has rows or columns that today's owner may never have seen"
+                   : NULL;
+    if (last_state_of(c).owner != c->was->owner)
+        return "the original had another owner when it was dropped";
+    if (object_is_matview(c->was) && (has_row_security(now) || has_row_security(run->then)))
+        return "it may have rows that row-level security hides";
+    if (run->request.same_cluster && roles_by_id(run->then, c->was->owner) != NULL &&
+        roles_by_id(now, c->was->owner) == NULL)
+        return "its owner was dropped";
+    return NULL;
+}
+
 /* The original is found by its id. Without it, a successor may be the original after a restore, or
  * anybody's. So those restrict the copy too, but do not give it an owner. */
 static enum status follow_original(const struct copy *c, struct err *err)
@@ -162,9 +223,13 @@ static enum status follow_original(const struct copy *c, struct err *err)
     struct catalog *now = catalog_ref(run->session->catalog);
     const struct object *original =
         run->request.same_cluster ? catalog_object_by_id(now, c->was->id) : NULL;
-    bool hides = original != NULL && original->table->row_security;
-    bool hides_from_owner = hides && original->table->force_row_security, has_other_owner = false;
+    const struct last_state last = last_state_of(c);
+    bool hides = original != NULL ? original->table->row_security : last.row_security;
+    bool hides_from_owner =
+        hides && (original != NULL ? original->table->force_row_security : last.force_row_security);
+    bool has_other_owner = false;
     const struct object *successor;
+    const char *why = why_unowned(c, now, original);
     size_t at = 0;
     enum status st = ST_OK;
 
@@ -174,13 +239,14 @@ static enum status follow_original(const struct copy *c, struct err *err)
         has_other_owner |=
             !restore_has_same_owner(run->then, c->was, now, successor, run->request.same_cluster);
     }
-    if (hides)
+    if (hides && !object_is_matview(c->was))
         TRY(hide_rows(c, hides_from_owner, err));
     if (has_other_owner) /* other rules trust what a superuser owns */
-        TRY(give_to(
-            c, ROLES_UNOWNED,
-            "belongs to " ROLES_UNOWNED ", because the table in its place has another owner", err));
-    if (original != NULL && original->owner != c->was->owner) {
+        why = "the table in its place has another owner";
+    if (why != NULL) {
+        TRY(give_to(c, ROLES_UNOWNED,
+                    arena_printf(&run->mem, "belongs to " ROLES_UNOWNED ", because %s", why), err));
+    } else if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
 
         TRY(give_to(c, owner, arena_printf(&run->mem, "belongs to today's owner, %s", owner), err));
@@ -271,11 +337,12 @@ static enum status close_schema(struct restore_run *run, struct err *err)
     const struct object *original;
     enum status st;
 
-    restore_warn(
-        run,
-        "schema \"%s\" is a copy that grants no privileges, and its tables are unlogged, so "
-        "that no publication sends them; WITH (live) would keep that as it was",
-        r->new_schema);
+    restore_warn(run,
+                 "schema \"%s\" is a copy that grants no privileges, its views are "
+                 "security_invoker, and its "
+                 "tables are unlogged, so that no publication sends them; WITH (live) would keep "
+                 "that as it was",
+                 r->new_schema);
     TRY(restore_sql(
         run, arena_printf(&run->mem, "REVOKE ALL ON ALL ROUTINES IN SCHEMA %s FROM PUBLIC", name),
         err));
@@ -300,7 +367,7 @@ static enum status drop_view_triggers(struct restore_run *run, const struct obje
     const struct trigger_list all = triggers_of(run->then, view->id);
     enum status st = ST_OK;
 
-    if (all.n == 0 || run->omitted[named - run->named->objects])
+    if (all.n == 0)
         return ST_OK;
     restore_warn(run, "the copy of view %s has no triggers; WITH (live) would keep that as it was",
                  names_show_full(run->then, view, &run->mem));
@@ -310,6 +377,112 @@ static enum status drop_view_triggers(struct restore_run *run, const struct obje
                                      dump_ident(trigger_name(all.items[i]), &run->mem),
                                      names_show_full(run->named, named, &run->mem)),
                         err));
+out:
+    return st;
+}
+
+/* Returns the statement that gives a copied view or sequence to today's owner, or "". */
+static const char *owner_change(struct restore_run *run, const struct object *was, const char *name)
+{
+    const struct catalog *now = run->session->catalog;
+    const struct object *original =
+        run->request.same_cluster ? catalog_object_by_id(now, was->id) : NULL;
+
+    if (original == NULL || original->owner == was->owner)
+        return "";
+    return arena_printf(&run->mem, "ALTER %s %s OWNER TO %s", object_kinds[was->kind].keyword, name,
+                        dump_ident(roles_name(now, NULL, original->owner), &run->mem));
+}
+
+/* Members of pg_read_all_data and pg_write_all_data may use any view, and would get past row-level
+ * security with its owner's privileges. Types may hold code, so they keep their owners. */
+static enum status close_object(struct restore_run *run, const struct object *was, struct err *err)
+{
+    const struct object *named = catalog_object_by_id(run->named, was->id);
+    const char *name = names_show_full(run->named, named, &run->mem), *sql;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    if (restore_namesake(run->named, named, run->session->catalog, &run->mem) == NULL)
+        return ST_OK; /* it was skipped or left out */
+    if (object_is_type(was))
+        return restore_sql(run,
+                           arena_printf(&run->mem, "REVOKE ALL ON %s %s FROM PUBLIC",
+                                        object_kinds[was->kind].keyword, name),
+                           err);
+    sql = owner_change(run, was, name);
+    if (sql[0] != '\0')
+        TRY(restore_sql(run, sql, err));
+    if (was->view != NULL)
+        TRY(drop_view_triggers(run, was, err));
+    if (was->view != NULL && !was->view->invoker)
+        TRY(restore_sql(
+            run, arena_printf(&run->mem, "ALTER VIEW %s SET (security_invoker = true)", name),
+            err));
+out:
+    return st;
+}
+
+/* A table's owner can enable a trigger, which then runs its function without a check. An inherited
+ * one can be dropped only where it was defined. */
+static enum status drop_if_forbidden(struct restore_run *run, const struct object *table,
+                                     const char *name, struct err *err)
+{
+    const struct object *staged, *trigger, *function;
+    const struct catalog *now;
+    enum status st = restore_find_staged(run, table->id, &staged, err);
+
+    if (st != ST_OK)
+        return st;
+    now = run->session->catalog;
+    trigger = trigger_find(now, staged->id, name);
+    function = trigger != NULL && trigger->trigger->builtin == TRIGGER_USER_FUNCTION
+                   ? catalog_object_by_id(now, trigger->trigger->function)
+                   : NULL;
+    if (function == NULL || staged->owner == ROLES_UNOWNED_ID ||
+        rights_check(now, staged->owner, function, RIGHT_EXECUTE, NULL) == ST_OK)
+        return ST_OK;
+    while (trigger_find(now, staged->id, name)->trigger->inherited)
+        staged = catalog_object_by_id(now, staged->table->partition_of);
+    warn(&(struct copy){.run = run, .was = table},
+         arena_printf(&run->mem, "lacks trigger %s, whose function its owner may not execute",
+                      name));
+    return restore_sql(run,
+                       arena_printf(&run->mem, "DROP TRIGGER %s ON %s", dump_ident(name, &run->mem),
+                                    names_show_full(now, staged, &run->mem)),
+                       err);
+}
+
+/* All tables have their final owners by now. */
+static enum status drop_forbidden_triggers(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        const struct object *table =
+            o->trigger != NULL ? catalog_object_by_id(then, o->schema) : NULL;
+
+        if (table != NULL && restore_stages_table(run, table))
+            TRY(drop_if_forbidden(run, table, trigger_name(o), err));
+    }
+out:
+    return st;
+}
+
+enum status restore_prepare_inert(struct restore_run *run, struct err *err)
+{
+    const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
+    const struct dump_options then = {.catalog = run->then, .mem = &run->mem};
+    struct restore_check c = {
+        .request = &run->request, .then = &then, .space = run->db->opts.space, .how = &how};
+    enum status st;
+
+    if (run->request.kind != RESTORE_TABLES || !run->request.same_cluster)
+        return ST_OK;
+    TRY(session_catalog(run->session, err));
+    c.now = run->session->catalog;
+    TRY(restore_find_last_states(&c, &run->last_states, err));
 out:
     return st;
 }
@@ -326,13 +499,17 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         struct copy c = {.run = run, .was = o};
 
-        if (o->view != NULL && restore_has_schema(&run->request, o->schema))
-            TRY(drop_view_triggers(run, o, err));
+        if ((o->view != NULL || object_is_type(o) ||
+             (o->sequence != NULL && o->sequence->owner == 0)) &&
+            restore_has_schema(&run->request, o->schema))
+            TRY(close_object(run, o, err));
         if (!restore_stages_table(run, o))
             continue;
         c.staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
         TRY(make_table_inert(&c, err));
     }
+    if (run->request.kind != RESTORE_DATABASE)
+        TRY(drop_forbidden_triggers(run, err));
 out:
     return st;
 }

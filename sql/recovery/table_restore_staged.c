@@ -416,6 +416,8 @@ static enum status finish(const struct staged *g, struct err *err)
         restore_warn(run, "the restored tables were not checked; run CHECK TABLE");
     else if (!run->request.trial)
         TRY(restore_verify_constraints(run, err));
+    if (run->request.inert)
+        TRY(restore_prepare_inert(run, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
     do

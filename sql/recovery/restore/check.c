@@ -36,12 +36,19 @@ const char *check_shown(const struct restore_check *c, const struct object *o)
     return names_show_full(c->then->catalog, o, c->then->mem);
 }
 
-/* The job leaves out what the role had: see missing_roles.h. */
+/* The job leaves out what the role had: see missing_roles.h. A role that was created again is
+ * accepted, because an owner must exist. */
 static void warn_of_role(void *arg, const struct object *role)
 {
     const struct restore_check *c = ((const struct subject *)arg)->c;
+    const struct object *is = roles_find(c->now, NULL, role->name);
 
-    if (roles_find(c->now, NULL, role->name) == NULL)
+    if (is != NULL && c->request->same_cluster && is->id != role->id)
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "role \"%s\" is not the one that had this name at that time; "
+                                     "check what it owns and may use among the restored objects",
+                                     role->name));
+    else if (is == NULL)
         c->warn(c->arg, arena_printf(c->then->mem,
                                      "role \"%s\" does not exist, so its privileges, those that it "
                                      "granted, and its part in policies are not restored",

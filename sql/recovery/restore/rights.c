@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/last_states.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/settings/settings.h"
 
@@ -14,6 +15,7 @@ struct applicant {
     uint32_t role;
     enum status st; /* the first refusal */
     struct err *err;
+    uint32_t former_schema; /* the last one that require_former_schema() has checked */
 };
 
 enum status restore_require_keys(const struct backup_folder *folder, struct err *err)
@@ -49,7 +51,7 @@ static void require_owner(struct applicant *a, const struct object *o)
                     object_noun(o), o->name);
     (void)err_detail(a->err,
                      "A role that is no superuser restores only what it owned at that time, "
-                     "and owns today if it still exists.");
+                     "and owns today or owned when it was dropped.");
 }
 
 static void require(struct applicant *a, const struct object *o, unsigned rights)
@@ -66,6 +68,41 @@ static void require_on_schema(struct applicant *a, const char *name, unsigned ri
 
     if (id != 0)
         require(a, &schema, rights);
+}
+
+static bool require_usage_in(void *arg, struct catalog *c)
+{
+    struct applicant *a = arg;
+    const struct object schema = rights_schema(c, a->former_schema);
+
+    if (schema.id != a->former_schema || schema.name[0] == '\0')
+        return false;
+    require(a, &schema, RIGHT_USAGE);
+    return true;
+}
+
+/* Renaming or dropping a schema does not undo a REVOKE, so the privileges that it had last count.
+ * Only the statement searches the history for them. */
+static void require_former_schema(struct applicant *a, uint32_t id)
+{
+    const struct restore_check *c = a->c;
+    const struct object *is = catalog_object_by_id(c->now, id);
+    const struct object was = rights_schema(c->then->catalog, id);
+    tstamp ts;
+    enum status st;
+
+    if (a->st != ST_OK || a->former_schema == id)
+        return;
+    a->former_schema = id;
+    if (is != NULL && is->name[0] != '\0') {
+        require(a, is, RIGHT_USAGE);
+    } else if (c->space != NULL && catalog_schema(c->now, was.name) == 0) {
+        st = restore_search_history(c->space, c->how, require_usage_in, a, &ts, a->err);
+        if (st == ST_NOTFOUND)
+            require(a, &was, RIGHT_USAGE);
+        else if (st != ST_OK)
+            a->st = st;
+    }
 }
 
 /* Privileges on relations are checked when a view, default or policy is used, but a trigger runs
@@ -131,8 +168,10 @@ static void require_object(struct applicant *a, const struct object *o)
     for (size_t at = 0;
          (successor = restore_next_successor(c->then->catalog, o, c->now, &at)) != NULL;)
         require_owner(a, successor);
-    if (!restore_has_schema(c->request, o->schema))
+    if (!restore_has_schema(c->request, o->schema)) {
         require_on_schema(a, catalog_schema_name(c->then->catalog, o->schema), RIGHT_USAGE);
+        require_former_schema(a, o->schema);
+    }
     if (c->request->kind == RESTORE_REPLACE)
         return;
     if (!restore_has_schema(c->request, o->schema) && o->sequence == NULL)
@@ -182,11 +221,27 @@ static void require_dependents(struct applicant *a)
     }
 }
 
+static void require_last_owners(struct applicant *a)
+{
+    const struct restore_check *c = a->c;
+    const struct last_state *all = NULL;
+
+    if (a->st != ST_OK || c->space == NULL) /* only the statement searches the history */
+        return;
+    a->st = restore_find_last_states(c, &all, a->err);
+    for (size_t i = 0; a->st == ST_OK && i < c->request->n_tables; i++) {
+        struct object last = *catalog_object_by_id(c->then->catalog, c->request->tables[i].source);
+
+        last.owner = all[i].owner;
+        require_owner(a, all[i].is_known ? &last : NULL);
+    }
+}
+
 enum status restore_check_rights(const struct restore_check *c, struct err *err)
 {
     const struct restore_spec *r = c->request;
     const struct catalog *then = c->then->catalog;
-    struct applicant a = {c, r->role, ST_OK, err};
+    struct applicant a = {.c = c, .role = r->role, .st = ST_OK, .err = err};
 
     ASSERT(r->same_cluster); /* the ids of owners mean the same roles */
     ASSERT(r->kind != RESTORE_DATABASE);
@@ -200,5 +255,6 @@ enum status restore_check_rights(const struct restore_check *c, struct err *err)
         require_schema(&a, r->schemas[i]);
     if (r->dependents)
         require_dependents(&a);
+    require_last_owners(&a);
     return a.st;
 }

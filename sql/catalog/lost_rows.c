@@ -1,0 +1,20 @@
+#include "sql/catalog/lost_rows.h"
+
+#include "sql/catalog/partition.h"
+
+bool table_has_lost_rows(const struct catalog *then, const struct table *was,
+                         const struct catalog *now)
+{
+    const struct table *is = catalog_table_by_id(now, was->id);
+
+    if (is == NULL || was->indexes[0].id != is->indexes[0].id)
+        return true;
+    for (size_t i = 0; was->partitioning != NULL && i < was->partitioning->n; i++) {
+        uint32_t id = was->partitioning->items[i].table;
+
+        if (table_has_lost_rows(then, catalog_table_by_id(then, id), now) ||
+            catalog_table_by_id(now, id)->partition_of != was->id)
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,16 @@
+/*
+ * lost_rows.h - whether a table has given up rows since an earlier catalog.
+ *
+ * Today's privileges may have been granted because those rows are gone, so they do not cover them.
+ * Pure functions over snapshots.
+ */
+#ifndef MRD_SQL_CATALOG_LOST_ROWS_H
+#define MRD_SQL_CATALOG_LOST_ROWS_H
+
+#include "sql/catalog/catalog.h"
+
+/* Returns whether the table, or one of its partitions, was truncated or rewritten, or has left. */
+bool table_has_lost_rows(const struct catalog *then, const struct table *was,
+                         const struct catalog *now);
+
+#endif
