@@ -16,6 +16,7 @@
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_computed.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_interleave.h"
@@ -453,6 +454,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_require_types(c, o, err);
     if (st == ST_OK)
         st = ddl_check_row_types(c, o, err);
+    if (st == ST_OK)
+        st = ddl_check_default_cycle(c, o, err);
     if (st == ST_OK && o->kind == OBJECT_SCHEMA)
         st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
@@ -562,6 +565,7 @@ static bool keeps_shape(const struct table *was, const struct table *t)
 enum status put_table(struct change *c, struct table *t, struct err *err)
 {
     const struct table *was = ddl_latest(c, catalog_table_by_id(c->catalog, t->id));
+    const struct object object = object_of_table(t);
     enum status st = ST_OK;
 
     TRY(check_scope(c, t->id, t->name, err));
@@ -573,6 +577,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_check_collations(c, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
+    TRY(ddl_check_default_cycle(c, &object, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));
     TRY(ddl_record_table_event(c, was, t, err));

@@ -2,9 +2,12 @@
 
 #include "sql/bind/aggregate.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/func/agg.h"
+#include "sql/types/array.h"
 #include "sql/types/cast.h"
+#include "sql/types/record.h"
 
 /* Polymorphic types are checked as two enums that no object is: only polymorphic functions take
  * them. */
@@ -91,6 +94,27 @@ static struct function_type result_of(const struct bx *final)
     return (struct function_type){.type = declared_type(final->type)};
 }
 
+static bool names_object(const struct datum *v, struct arena *mem)
+{
+    struct record_field field;
+    struct record_iter fields;
+    struct array_iter items;
+    bool found = false;
+
+    if (v->null)
+        return false;
+    if (type_is_array(v->type)) {
+        for (array_open(v, &items); !found && array_next(&items, mem, &field.value);)
+            found = names_object(&field.value, mem);
+    } else if (type_is_row(v->type)) {
+        for (record_open(v, &fields); !found && record_next(&fields, mem, &field);)
+            found = names_object(&field.value, mem);
+    } else {
+        found = bind_literal_names(v->type) && v->i != 0;
+    }
+    return found;
+}
+
 /* Other sessions and restores read the text too, so it must not depend on this one's DateStyle. */
 static enum status settle_initial(const struct change *c, struct aggregate_def *io, struct err *err)
 {
@@ -101,6 +125,11 @@ static enum status settle_initial(const struct change *c, struct aggregate_def *
 
     plain.style = NULL;
     TRY(datum_input(io->state.type, bytes_str(io->initial), c->env->env, c->mem, &meant, err));
+    /* The text would follow neither a rename nor a drop. A restore takes what 0.2.0 has stored. */
+    if (names_object(&meant, c->mem) && !schema_is_staged(c->catalog, c->schema))
+        return unsupported("the initial value of an aggregate cannot name an object",
+                           "Omit INITCOND, and let the transition function replace a NULL state.",
+                           err);
     text = datum_output(&meant, &plain, c->mem);
     if (datum_input(io->state.type, bytes_str(io->initial), &plain, c->mem, &other, NULL) !=
             ST_OK ||

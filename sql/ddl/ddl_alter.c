@@ -18,6 +18,7 @@
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
+#include "sql/types/text_size.h"
 #include "sql/types/width.h"
 
 enum status alter_no_column(const struct alter *a, const char *name, struct err *err)
@@ -53,13 +54,19 @@ void alter_set_value(struct alter *a, const struct column *c, struct bx *value)
  * half is for their framing, and for a row that is restored a second time. */
 static bool may_stay_missing(const struct table *t, const struct datum *added)
 {
-    size_t width = datum_width(added);
+    size_t width = 0;
+    uint64_t text = 0;
 
-    for (size_t i = 0; i < t->n_columns; i++) {
-        if (t->columns[i].missing != NULL)
-            width += datum_width(t->columns[i].missing);
+    for (size_t i = 0; i <= t->n_columns; i++) {
+        const struct datum *v = i < t->n_columns ? t->columns[i].missing : added;
+
+        if (v == NULL)
+            continue;
+        width += datum_width(v);
+        if (text_size_add(v, ROW_TEXT_SLACK, &text, NULL) != ST_OK)
+            return false;
     }
-    return width <= TXN_VALUE_SLACK_BYTES / 2;
+    return width <= TXN_VALUE_SLACK_BYTES / 2 && text <= ROW_TEXT_SLACK;
 }
 
 /* A domain copies the default of the one that it is created over. */

@@ -147,6 +147,8 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
         a->as_owner.env.user = &a->as_owner.owner;
     }
     st = bind_with_guest(a, err);
+    if (t->query != NULL) /* an outer join gives a materialized view NULLs of any domain */
+        a->rules.n_domains = 0;
     for (size_t i = 0; st == ST_OK && i < a->rules.n_domains; i++)
         leave_out_not_valid((struct domain_rules *)(uintptr_t)a->rules.domains[i].domain);
     return st;

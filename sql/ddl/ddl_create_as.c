@@ -14,6 +14,7 @@
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
+#include "sql/types/array.h"
 #include "sql/types/current_value.h"
 #include "sql/types/type_name.h"
 
@@ -63,6 +64,110 @@ static enum status next_row(const struct ddl_rows *r, size_t i, struct arena *me
     if (i == r->n) /* an earlier attempt may have read some */
         spill_rewind(r->more);
     return spill_next(r->more, mem, out, err);
+}
+
+static bool has_null(const struct column *column, const struct datum *v, struct arena *mem)
+{
+    struct array_iter items;
+    struct datum item;
+
+    if (!column->domain_items || v->null)
+        return !column->domain_items && v->null;
+    for (array_open(v, &items); array_next(&items, mem, &item);) {
+        if (item.null)
+            return true;
+    }
+    return false;
+}
+
+/* Sets out[k] if column k has a domain, and a NULL where a value of that domain belongs. */
+static enum status find_nulls(const struct change *c, const struct column *columns, bool *out,
+                              struct err *err)
+{
+    const struct ddl_rows *r = c->env->rows;
+    struct datum *row = arena_alloc(c->mem, (r->n_columns + 1) * sizeof *row);
+    struct arena row_mem;
+    size_t n_left = 0;
+    enum status st = ST_OK;
+
+    for (size_t k = 0; k < r->n_columns; k++)
+        n_left += columns[k].domain != 0;
+    arena_init(&row_mem, 0);
+    for (size_t i = 0; n_left > 0 && (st = next_row(r, i, &row_mem, row, err)) == ST_OK; i++) {
+        if (i % ROWS_PER_LOOK == 0)
+            TRY(limit_time(c->env->env, err));
+        for (size_t k = 0; k < r->n_columns; k++) {
+            if (columns[k].domain == 0 || out[k] || !has_null(&columns[k], &row[k], &row_mem))
+                continue;
+            out[k] = true;
+            n_left--;
+        }
+        arena_reset(&row_mem);
+    }
+out:
+    arena_fini(&row_mem);
+    return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static enum status check_null(struct change *c, const struct table *t, struct column column,
+                              struct err *err)
+{
+    const struct table alone = {.id = t->id,
+                                .schema = t->schema,
+                                .owner = t->owner,
+                                .name = t->name,
+                                .columns = &column,
+                                .n_columns = 1};
+    struct datum null;
+    struct ask ask;
+    enum status st;
+
+    if (column.domain_items)
+        column.type = domain_of(c->catalog, column.domain)->base;
+    column.domain_items = false;
+    null = datum_null(column.type);
+    st = ask_init(&ask,
+                  &(struct ask_options){.catalog = c->catalog,
+                                        .table = &alone,
+                                        .txn = c->txn,
+                                        .env = c->env->env,
+                                        .guests = &c->env->guests,
+                                        .lock = TXN_LOCK_SHARED,
+                                        .memory = c->env->memory},
+                  err);
+    if (st == ST_OK)
+        st = ask_row(&ask, &null, err);
+    ask_fini(&ask);
+    return st;
+}
+
+/* An outer join or an aggregate returns NULL whatever the domain of its input allows. Stored under
+ * that domain, the row could not be loaded from a dump. */
+static enum status drop_violated_domains(struct change *c, const struct table *t,
+                                         struct column *columns, struct err *err)
+{
+    bool *nulls = arena_zalloc(c->mem, t->n_columns * sizeof *nulls);
+    struct err why;
+    enum status st;
+
+    TRY(find_nulls(c, columns, nulls, err));
+    for (size_t k = 0; k < t->n_columns; k++) {
+        if (!nulls[k] || (st = check_null(c, t, columns[k], &why)) == ST_OK)
+            continue;
+        if (st != ST_REJECT || (why.sqlstate[0] != '2' && why.sqlstate[0] != 'P')) {
+            if (err != NULL)
+                *err = why;
+            return st;
+        }
+        ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+                   "column \"%s\" gets the base type of domain %s, which does not allow its nulls",
+                   columns[k].name, catalog_object_by_id(c->catalog, columns[k].domain)->name);
+        columns[k].domain = 0;
+        columns[k].domain_items = false;
+        st = ST_OK;
+    }
+out:
+    return st;
 }
 
 /* For a table with secondary indexes: computes their expressions, and checks the unique ones. */
@@ -211,6 +316,8 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     TRY(ddl_take_id(c, &t.id, err));
     if (s->kind == CREATE_AS_MATVIEW)
         TRY(ddl_define_matview(c, s, &t, err));
+    else
+        TRY(drop_violated_domains(c, &t, columns, err));
     c->changed = true;
     ddl_own_indexes(c, &t);
     ddl_set_unlogged(c, &t, s->unlogged);

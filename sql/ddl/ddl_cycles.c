@@ -65,6 +65,94 @@ enum status ddl_check_generated_cycle(const struct change *c, const struct table
     return err_detail(err, "The table could not be restored or dumped.");
 }
 
+/* The catalog with a new version of one object. */
+struct pending_version {
+    const struct change *c;
+    const struct object *object; /* NULL: the catalog as it is */
+    struct refs refs;
+    bool is_derived;
+};
+
+static struct refs refs_with(struct pending_version *p, const struct object *o)
+{
+    if (p->object == NULL || p->object->id != o->id)
+        return refs_of(p->c->catalog, o);
+    if (!p->is_derived)
+        p->refs = refs_derive(p->c->catalog, p->object, p->c->mem);
+    p->is_derived = true;
+    return p->refs;
+}
+
+/* pg_dump adds checks, indexes and the defaults of columns later, and has a stand-in for a view.
+ * That has the domains of the view's columns, which only the query tells. */
+static bool is_needed_by_pg_dump(const struct object *o, const struct ref *r)
+{
+    return is_needed_at_once(o, r) || r->part == PART_COLUMN || r->part == PART_QUERY ||
+           o->sequence != NULL || (o->domain != NULL && r->part == PART_DEFAULT);
+}
+
+static void add_needs(struct pending_version *p, const struct object *o, struct uses *io)
+{
+    const struct refs all = refs_with(p, o);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct object *target = ref_target(p->c->catalog, o, r);
+
+        if (target != NULL && is_needed_by_pg_dump(o, r))
+            uses_add(io, target->id);
+    }
+}
+
+static bool needs_itself(struct pending_version *p, const struct object *domain)
+{
+    struct uses found = {.lists = true};
+    bool is_needed;
+
+    if (refs_of_part(refs_with(p, domain), PART_DEFAULT, 0).n == 0)
+        return false;
+    add_needs(p, domain, &found);
+    for (size_t at = 0; at < found.n && !uses_has(&found, domain->id); at++) {
+        const struct object *o = catalog_object_by_id(p->c->catalog, (uint32_t)found.rows[at]);
+
+        if (o != NULL)
+            add_needs(p, o, &found);
+    }
+    is_needed = uses_has(&found, domain->id);
+    uses_fini(&found);
+    return is_needed;
+}
+
+/* Nothing needs a new object yet. A cycle that an earlier release has accepted may stay, and a
+ * restore takes it too. */
+enum status ddl_check_default_cycle(const struct change *c, const struct object *o, struct err *err)
+{
+    const struct catalog *all = c->catalog;
+    struct pending_version before = {.c = c}, after = {.c = c, .object = o};
+    const struct object *found = NULL;
+    struct uses *watching;
+
+    if (catalog_is_temp(o->id) || !object_has(o, OBJECT_IN_SCHEMA))
+        return ST_OK;
+    watching = ddl_begin_search(c);
+    if (catalog_object_by_id(all, o->id) != NULL && !schema_is_staged(all, o->schema)) {
+        for (size_t i = 0; found == NULL && i < all->n_objects; i++) {
+            const struct object *d = &all->objects[i];
+
+            if (d->domain != NULL && (d->id == o->id || d->domain->default_sql != NULL) &&
+                needs_itself(&after, d) && !needs_itself(&before, d))
+                found = d;
+        }
+    }
+    ddl_end_search(c, watching);
+    if (found == NULL)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                  "the default of domain \"%s\" cannot depend on that domain", found->name);
+    (void)err_detail(err, "The domain could not be dumped.");
+    return err_hint(err, "Set the default on the columns instead.");
+}
+
 static bool is_too_deep(enum status st, const struct err *why)
 {
     return st != ST_OK && strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;

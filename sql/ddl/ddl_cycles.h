@@ -17,5 +17,9 @@ enum status ddl_check_generated_cycle(const struct change *c, const struct table
  * defaults of its parameters, would never end. */
 enum status ddl_check_binding_cycle(const struct change *c, const struct object *o,
                                     struct err *err) MRD_CHECKED;
+/* Call it before the change stores a new version of an object. 42P17 if that would make a domain's
+ * default need the domain, since pg_dump cannot add such a default later. */
+enum status ddl_check_default_cycle(const struct change *c, const struct object *o,
+                                    struct err *err) MRD_CHECKED;
 
 #endif

@@ -7,6 +7,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_cycles.h"
+#include "sql/ddl/ddl_domain_casts.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -429,6 +430,9 @@ enum status ddl_alter_domain(struct change *c, const struct type_stmt *s, struct
     TRY(ddl_put_type(c, old, &o, err));
     if (s->action->kind == ALTER_ADD_CONSTRAINT)
         TRY(ddl_check_binding_cycle(c, &o, err));
+    if (s->action->kind == ALTER_ADD_CONSTRAINT || s->action->kind == ALTER_SET_NOT_NULL ||
+        s->action->kind == ALTER_VALIDATE_CONSTRAINT)
+        TRY(ddl_validate_domain_casts(c, &o, s->action, err));
 out:
     return st;
 }

@@ -205,6 +205,7 @@ static enum status replace_differing(struct rebuild *r, struct err *err)
         .txn = r->c->txn, .pool = &r->pool, .mem = &r->row_mem, .table = r->t, .env = &r->env};
     enum status st = ST_OK;
 
+    w.was_stored = true;
     for (size_t i = 0; i < r->differing.n; i++) {
         arena_reset(&r->row_mem);
         TRY(compute_row(r, &r->was, r->differing.items[i], err));

@@ -13,6 +13,7 @@
 #include "sql/exec/exec_freed.h"
 #include "sql/exec/exec_moved.h"
 #include "sql/exec/exec_rewrite.h"
+#include "sql/exec/exec_row_text.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_steps.h"
 #include "sql/exec/exec_write_await.h"
@@ -254,6 +255,8 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
     buf_reset(&w->pool->value);
     row_value_to_store(&w->pool->value, w->table, ix, row);
     TRY(entry_check_size(ix, w->pool->value.len, err));
+    if (ix->primary)
+        TRY(write_check_row_text(w, row, w->pool->key.len + w->pool->value.len, err));
     if (ix->primary && !w->is_copy) /* a rewrite repeats an update as a delete and an insert */
         TRY(txn_begin_row(w->txn, buf_bytes(&w->pool->key), err));
     TRY((is_tracked(w, ix) ? txn_put_tracked : txn_put)(w->txn, buf_bytes(&w->pool->key),

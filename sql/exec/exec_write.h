@@ -33,6 +33,7 @@ struct write_env {
     struct freed_keys *freed;          /* NULL: the transaction ends with the statement */
     bool is_copy;                      /* a rewrite repeats a write that has been counted */
     bool skips_exclusions;             /* the caller checks them, or knows that they hold */
+    bool was_stored;                   /* an earlier release may have stored it: any text size */
     const struct table *const *tables; /* write_look_ahead(): of each row; NULL: `table` */
     /* How to look ahead for thousands of rows; NULL: there are few. If it ends up `incomplete`,
      * the known keys are void. */

@@ -158,10 +158,9 @@ static bool repeats_cast(const struct bx *e)
  * would mean the type's copy, which a domain of another schema does not accept. */
 static const struct bx *without_base_cast(const struct bx *arg)
 {
-    bool is_implied = arg->kind == BX_CAST && type_user_id(arg->type) != 0 &&
-                      type_info(arg->cast.arg->type)->category == 'S';
-
-    return is_implied ? arg->cast.arg : arg;
+    if (arg->kind != BX_CAST || type_user_id(arg->type) == 0)
+        return arg;
+    return type_info(arg->cast.arg->type)->category == 'S' ? arg->cast.arg : arg;
 }
 
 /* With a cast just below it is one cast to a type with a modifier. */

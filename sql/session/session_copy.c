@@ -14,7 +14,12 @@
 #include "sql/types/cast.h"
 #include "sql/types/utf8.h"
 
-enum { SHOWN_MAX = 100 };
+enum {
+    SHOWN_MAX = 100,
+    /* The text of a stored row, with its copies, may take this many budgets of a statement. */
+    TEXT_BUDGETS = 3,
+    LONG_FIELD_BYTES = 1024 * 1024
+};
 
 /* FROM */
 
@@ -72,6 +77,21 @@ static struct copy_field forced(const struct copy_in *in, const struct copied_co
     return f;
 }
 
+/* Each level of an array or a row leaves a copy of its text behind. Only the value is kept. */
+static enum status take_long_text(struct copy_in *in, const struct column *c, struct datum *out,
+                                  struct arena *mem, struct err *err)
+{
+    struct arena scratch;
+    enum status st;
+
+    arena_init(&scratch, TEXT_BUDGETS * in->s->pool.budget);
+    st = datum_input_typmod(c->type, c->typmod, in->field.value, &in->s->env, &scratch, out, err);
+    if (st == ST_OK)
+        *out = datum_copy(out, mem);
+    arena_fini(&scratch);
+    return st;
+}
+
 static enum status take_value(struct copy_in *in, const struct column *c, struct datum *out,
                               struct arena *mem, struct err *err)
 {
@@ -83,6 +103,9 @@ static enum status take_value(struct copy_in *in, const struct column *c, struct
         return ST_OK;
     if (in->o.format.form == COPY_BINARY)
         TRY(datum_receive(c->type, f->value, &in->s->env, mem, out, err));
+    else if (f->value.len > LONG_FIELD_BYTES && in->reader.is_dump &&
+             type_info(c->type)->category != 'S')
+        TRY(take_long_text(in, c, out, mem, err));
     else
         TRY(datum_input_typmod(c->type, c->typmod, f->value, &in->s->env, mem, out, err));
     TRY(typmod_apply(c->type, c->typmod, CAST_ASSIGNMENT, mem, out, err));
@@ -303,6 +326,8 @@ struct copy_out {
     struct session *s;
     const struct prepared *p;
     struct copy_options o;
+    const struct func_env *env; /* for text */
+    bool of_table;
     bool begun;
     struct arena mem;             /* of one row */
     struct buf row;               /* as it leaves */
@@ -399,12 +424,28 @@ static enum status format_row(void *arg)
     for (size_t i = 0; i < n; i++) {
         out->fields[i].null = values[i].null;
         if (!binary && !values[i].null)
-            out->fields[i].value = datum_output(&values[i], &out->s->env, &out->mem);
+            out->fields[i].value = datum_output(&values[i], out->env, &out->mem);
     }
     if (binary)
         put_binary(out, values, n);
     copy_write(&out->row, &out->o.format, out->fields, n);
     return ST_OK;
+}
+
+/* bytea_output = escape takes up to five characters for a byte, and the owner of a database can set
+ * it for dumps. A stored row that is too long to be loaded that way is written in hex. */
+static void format_in_hex(struct copy_out *out)
+{
+    struct func_env env = *out->env;
+    struct text_style style = *env.style;
+
+    style.bytea_escape = false;
+    env.style = &style;
+    out->env = &env;
+    arena_reset(&out->mem);
+    buf_reset(&out->row);
+    out->st = memory_guard_run(&out->mem, format_row, out, &out->why);
+    out->env = &out->s->env;
 }
 
 static bool put_row(void *arg, const struct datum *values, size_t n)
@@ -420,6 +461,10 @@ static bool put_row(void *arg, const struct datum *values, size_t n)
     (void)buf_reserve(&out->row, 1); /* both outlive the guard */
     (void)buf_reserve(&out->raw, 1);
     out->st = memory_guard_run(&out->mem, format_row, out, &out->why);
+    if ((out->st != ST_OK || out->row.len > COPY_ROW_MAX) && out->of_table &&
+        out->o.format.form != COPY_BINARY && out->env->style != NULL &&
+        out->env->style->bytea_escape)
+        format_in_hex(out);
     if (out->st != ST_OK)
         return false;
     memory_charge_set(&out->buffers, out->row.cap + out->raw.cap);
@@ -467,12 +512,12 @@ static enum status copy_to(struct session *s, const struct stmt *query, const st
                            const struct copy_options *o, uint64_t *out_count, struct err *err)
 {
     struct prepared p;
-    struct copy_out out = {.s = s, .p = &p, .o = *o};
+    struct copy_out out = {.s = s, .p = &p, .o = *o, .env = &s->env, .of_table = table != NULL};
     struct row_out rows = {put_row, &out};
     uint64_t count;
     enum status st = ST_OK;
 
-    arena_init(&out.mem, s->pool.budget);
+    arena_init(&out.mem, (out.of_table ? TEXT_BUDGETS : 1) * s->pool.budget);
     prepared_init(s, &p, query, &s->pool.held);
     TRY(session_catalog(s, err));
     TRY(prepared_plan(s, &p, s->catalog, err));

@@ -15,6 +15,7 @@ struct reader {
     bool want_values; /* the second time */
     struct buf items; /* as array_put() has them */
     struct buf word;
+    struct arena_mark mark; /* before the first value */
     struct err *err;
 };
 
@@ -100,6 +101,7 @@ static enum status read_item(struct reader *r)
                                arena_copy(r->in->mem, buf_bytes(&r->word)), r->in->env, r->in->mem,
                                &item, r->err));
     array_put(&r->items, &item);
+    array_release_items(r->in->mem, &r->mark);
 out:
     return st;
 }
@@ -242,6 +244,7 @@ enum status array_in(const struct type_input *in, struct datum *out, struct err 
     }
     r.at = braces;
     r.want_values = true;
+    r.mark = arena_mark(in->mem);
     TRY(read_braces(&r));
     TRY(array_make(out->type, given.n_dims > 0 ? &given : &r.shape, &r.items, in->env, in->mem, out,
                    err));

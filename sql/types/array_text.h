@@ -15,4 +15,11 @@ void array_send(const struct datum *d, const struct func_env *env, struct buf *o
 enum status array_receive(struct bytes wire, const struct func_env *env, struct arena *mem,
                           struct datum *out, struct err *err) MRD_CHECKED;
 
+/* Frees what the items since the mark have left in `mem`, once that is worth it. */
+static inline void array_release_items(struct arena *mem, const struct arena_mark *mark)
+{
+    if (mem->used - mark->used > (size_t)1024 * 1024)
+        arena_cut(mem, mark);
+}
+
 #endif

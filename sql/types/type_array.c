@@ -51,6 +51,7 @@ static void put_dims(const struct array_shape *s, struct arena *mem, struct buf 
 
 static struct bytes array_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
+    const struct arena_mark mark = arena_mark(mem);
     struct array_iter it;
     struct buf out = {0};
     struct datum item;
@@ -67,6 +68,7 @@ static struct bytes array_out(const struct datum *d, const struct func_env *env,
             buf_put(&out, "NULL", 4);
         else
             put_item(datum_output(&item, env, mem), &out);
+        array_release_items(mem, &mark);
     }
     buf_put(&out, "}}}}}}", (size_t)it.shape.n_dims);
     buf_put(&out, "{}", it.n == 0 ? 2 : 0);

@@ -91,8 +91,8 @@ static const char *type_end(const char *at)
     }
 }
 
-/* As in PostgreSQL, a bare literal in a subquery is printed with a cast, which names its column once
- * that text is bound. The names of a view's own columns are compared separately. */
+/* As in PostgreSQL, a bare literal in a subquery is printed with a cast, which names its column
+ * once that text is bound. The names of a view's own columns are compared separately. */
 static const char *without_names_of_casts(const char *sql, struct arena *mem)
 {
     struct buf out = {0};

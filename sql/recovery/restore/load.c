@@ -352,7 +352,7 @@ static enum status insert_rows(struct loader *l, struct txn *t, struct datum *co
     struct known_keys known;
     enum status st = ST_OK;
 
-    w.skips_exclusions = true;
+    w.skips_exclusions = w.was_stored = true;
     if (l->checks_keys) {
         TRY(write_look_ahead(&w, rows, l->batch.n, 0, &l->rows_mem, &known, err));
         w.known = &known;
