@@ -62,6 +62,39 @@ static enum status missing(const struct change *c, const struct qual_name *name,
                    name->name, list);
 }
 
+static bool takes_exactly(const struct function_def *f, const enum sql_type *types, size_t n)
+{
+    bool same = function_count(f, function_arg_comes_in) == n;
+
+    for (size_t i = 0; same && i < n; i++)
+        same = function_input(f, i)->type.type == declared_type(types[i]);
+    return same;
+}
+
+/* Returns the name of the one function that takes these types, by its id, or else `name`. A call
+ * would also consider the overloads that have defaults, but CREATE AGGREGATE does not. */
+static struct qual_name exact_name(const struct change *c, const struct qual_name *name,
+                                   const enum sql_type *types, size_t n)
+{
+    const struct object *found = NULL, *const * all;
+    size_t n_all, n_found = 0;
+    uint32_t schema;
+
+    for (size_t k = 0; n_found == 0 && (schema = function_schema_at(c->named, c->env->env->path,
+                                                                    name->schema, k)) != 0;
+         k++) {
+        all = catalog_functions(c->named, schema, name->name, &n_all);
+        for (size_t i = 0; i < n_all; i++) {
+            if (takes_exactly(all[i]->function, types, n) && n_found++ == 0)
+                found = all[i];
+        }
+    }
+    if (n_found != 1)
+        return *name;
+    return (struct qual_name){.schema = arena_printf(c->mem, NAMES_FUNCTION "%u", found->id),
+                              .name = name->name};
+}
+
 static enum status find_call(struct change *c, const struct qual_name *name, enum sql_type *types,
                              size_t n, struct aggregate_call *out, struct bx **out_bound,
                              struct err *err)
@@ -72,6 +105,11 @@ static enum status find_call(struct change *c, const struct qual_name *name, enu
 
     TRY(names_check_usage(c->catalog, c->env->env->path, name->schema, err));
     st = aggregate_bind_named(&opts, name, types, n, out_bound, err);
+    if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_AMBIGUOUS_FUNCTION) == 0) {
+        const struct qual_name exact = exact_name(c, name, types, n);
+
+        st = aggregate_bind_named(&opts, &exact, types, n, out_bound, err);
+    }
     if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0)
         return missing(c, name, types, n, err);
     TRY(st);

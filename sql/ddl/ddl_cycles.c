@@ -1,8 +1,10 @@
 #include "sql/ddl/ddl_cycles.h"
 
+#include "sql/bind/kept.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/parse/parse.h"
 
@@ -211,5 +213,73 @@ enum status ddl_check_binding_cycle(const struct change *c, const struct object 
     (void)err_hint(err, "Move the recursion into the body of a function.");
 out:
     catalog_unref(after);
+    return st;
+}
+
+static bool view_is_too_deep(const struct change *c, const struct catalog *all, uint32_t id)
+{
+    const struct object *view = catalog_object_by_id(all, id);
+    struct func_env env = *c->env->env;
+    struct arena mem;
+    const struct bind_options opts = {.catalog = all, .env = &env, .mem = &mem};
+    struct stmt stmt = {.kind = STMT_SELECT};
+    const struct select_stmt *query;
+    struct bound bound;
+    struct err why;
+    bool is_deep = false;
+
+    env.enums = &all->enums;
+    env.defers_calls = true;
+    arena_init(&mem, c->env->memory);
+    if (view != NULL && kept_query_parse(object_query(view), &mem, &query, NULL) == ST_OK) {
+        stmt.select = (struct select_stmt *)(uintptr_t)query;
+        is_deep = is_too_deep(bind_stmt(&opts, &stmt, &bound, &why), &why);
+    }
+    arena_fini(&mem);
+    return is_deep;
+}
+
+/* Adds the views that read `id`, and returns whether there are any. */
+static bool add_readers(const struct catalog *c, uint32_t id, struct uses *io)
+{
+    bool any = false;
+
+    for (const struct ref_link *l = refs_to(c, id); l != NULL; l = l->next) {
+        if (object_query(l->from) == NULL || l->ref->part != PART_QUERY ||
+            l->ref->form != REF_OBJECT || catalog_is_temp(l->from->id))
+            continue;
+        uses_add(io, l->from->id);
+        any = true;
+    }
+    return any;
+}
+
+/* Only the views that no other one reads are bound. A materialized view ends a chain. */
+enum status ddl_check_view_depth(const struct change *c, const struct object *view, struct err *err)
+{
+    struct uses readers = {.lists = true}, *watching;
+    struct catalog *after = NULL;
+    enum status st = ST_OK;
+
+    if (catalog_is_temp(view->id) || schema_is_staged(c->catalog, view->schema))
+        return ST_OK;
+    watching = ddl_begin_search(c);
+    (void)add_readers(c->catalog, view->id, &readers); /* the list tells */
+    for (size_t at = 0; at < readers.n; at++) {
+        const struct object *o = catalog_object_by_id(c->catalog, (uint32_t)readers.rows[at]);
+
+        if (o->view != NULL && add_readers(c->catalog, o->id, &readers))
+            continue;
+        if (after == NULL)
+            TRY(ddl_catalog_so_far(c, &after, err));
+        if (view_is_too_deep(c, after, o->id) && !view_is_too_deep(c, c->catalog, o->id))
+            TRY(err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                        "replacing view \"%s\" would nest the queries of \"%s\" too deeply",
+                        view->name, o->name));
+    }
+out:
+    catalog_unref(after);
+    ddl_end_search(c, watching);
+    uses_fini(&readers);
     return st;
 }

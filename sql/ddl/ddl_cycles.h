@@ -1,6 +1,6 @@
 /*
- * ddl_cycles.h - refuses definitions that lead back to themselves, so that no script could create
- * them again. Thread: the change's.
+ * ddl_cycles.h - refuses definitions that lead back to themselves or nest too deeply, so that no
+ * script could create them again. Thread: the change's.
  */
 #ifndef MRD_SQL_DDL_DDL_CYCLES_H
 #define MRD_SQL_DDL_DDL_CYCLES_H
@@ -21,5 +21,8 @@ enum status ddl_check_binding_cycle(const struct change *c, const struct object 
  * default need the domain, since pg_dump cannot add such a default later. */
 enum status ddl_check_default_cycle(const struct change *c, const struct object *o,
                                     struct err *err) MRD_CHECKED;
+/* Call it once the change has replaced the view. 54001 if that nests another view too deeply. */
+enum status ddl_check_view_depth(const struct change *c, const struct object *view,
+                                 struct err *err) MRD_CHECKED;
 
 #endif

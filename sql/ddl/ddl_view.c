@@ -4,6 +4,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_restate.h"
 #include "sql/reject.h"
@@ -127,6 +128,7 @@ static enum status replace(struct change *c, const struct object *old, struct vi
     for (size_t i = 0; i < old->view->n_columns; i++)
         columns[i].default_sql = old->view->columns[i].default_sql;
     TRY(ddl_put_view(c, old, v, err));
+    TRY(ddl_check_view_depth(c, old, err));
 out:
     return st;
 }

@@ -1,11 +1,14 @@
 /* The session in which a restore job runs SQL, its fenced transactions, and its checkpoint. */
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "base/arena_array.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/index_settings.h"
+#include "sql/func/agg.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
@@ -110,6 +113,52 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     return run_sql(run, sql, &nowhere, err);
 }
 
+static bool has_public_function(const struct catalog *c, const char *name)
+{
+    size_t n = 0;
+
+    if (c != NULL)
+        (void)catalog_functions(c, catalog_schema(c, CATALOG_SCHEMA), name, &n); /* how many */
+    return n > 0;
+}
+
+/* Does the text call a built-in function that has an overload on the search path? */
+static bool calls_overloaded_builtin(const struct restore_run *run, const char *sql)
+{
+    for (const char *at = sql; (at = strchr(at, '(')) != NULL; at++) {
+        const char *end = at - (at > sql && at[-1] == '"'), *start = end;
+        char name[CATALOG_NAME_MAX + 1] = "";
+
+        while (start > sql && (isalnum((unsigned char)start[-1]) || start[-1] == '_'))
+            start--;
+        if (start == end || end - start > CATALOG_NAME_MAX || (start > sql && start[-1] == '.'))
+            continue;
+        for (const char *c = start; c < end; c++)
+            name[c - start] = (char)tolower((unsigned char)*c);
+        if ((func_exists(NULL, name) || agg_exists(NULL, name)) &&
+            (has_public_function(run->then, name) ||
+             has_public_function(run->session->catalog, name)))
+            return true;
+    }
+    return false;
+}
+
+/* A printed call without a schema means a built-in function. If an overload could take it, the
+ * statement runs with an empty search path, as it does in a dump. */
+static enum status run_printed(struct restore_run *run, const char *sql, struct err *err)
+{
+    struct setting_override saved;
+    enum status st;
+
+    if (!calls_overloaded_builtin(run, sql))
+        return restore_sql(run, sql, err);
+    TRY(settings_override(run->session->settings, "search_path", "", &saved, err));
+    st = restore_sql(run, sql, err);
+    settings_end_override(run->session->settings, &saved, false);
+out:
+    return st;
+}
+
 enum status restore_index_sql(struct restore_run *run, const char *sql, const struct catalog *c,
                               const struct table *t, const struct index *ix, struct err *err)
 {
@@ -118,9 +167,9 @@ enum status restore_index_sql(struct restore_run *run, const char *sql, const st
     enum status st;
 
     if (record[0] == '\0')
-        return restore_sql(run, sql, err);
+        return run_printed(run, sql, err);
     TRY(settings_override(run->session->settings, INDEX_SETTINGS_OF_SOURCE, record, &saved, err));
-    st = restore_sql(run, sql, err);
+    st = run_printed(run, sql, err);
     settings_end_override(run->session->settings, &saved, false);
 out:
     return st;
