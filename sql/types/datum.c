@@ -111,7 +111,7 @@ uint32_t type_oid(enum sql_type t)
 
 struct type_label type_called(enum sql_type t)
 {
-    uint32_t id = type_mark_id(t);
+    uint32_t id = type_collator(t) != 0 ? 0 : type_mark_id(t); /* a collator is no object */
     struct type_label out;
 
     if (id == 0)
