@@ -147,8 +147,6 @@ enum status ask_init(struct ask *a, const struct ask_options *o, struct err *err
         a->as_owner.env.user = &a->as_owner.owner;
     }
     st = bind_with_guest(a, err);
-    if (t->query != NULL) /* an outer join gives a materialized view NULLs of any domain */
-        a->rules.n_domains = 0;
     for (size_t i = 0; st == ST_OK && i < a->rules.n_domains; i++)
         leave_out_not_valid((struct domain_rules *)(uintptr_t)a->rules.domains[i].domain);
     return st;
@@ -202,6 +200,23 @@ static enum status breaks_check(struct ask *a, const struct constraint *k, const
     return err_table(err, t->schema_name, t->name, NULL, k->name);
 }
 
+/* An outer join gives a materialized view NULLs of any domain. */
+static enum status check_domains(const struct rules_env *e, const struct datum *row,
+                                 struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (e->table->query == NULL)
+        return rules_check_domains(e, row, err);
+    for (size_t i = 0; st == ST_OK && i < e->rules->n_domains; i++) {
+        const struct row_domain *d = &e->rules->domains[i];
+
+        if (!row[d->column].null)
+            st = domain_check(d->domain, &row[d->column], e->env, e->mem, err);
+    }
+    return st;
+}
+
 static enum status ask_domains(struct ask *a, const struct rules_env *e, const struct datum *row,
                                struct err *err)
 {
@@ -209,9 +224,9 @@ static enum status ask_domains(struct ask *a, const struct rules_env *e, const s
     enum status st;
 
     if (a->o.broken == NULL)
-        return rules_check_domains(e, row, err);
+        return check_domains(e, row, err);
     err_clear(&why);
-    st = rules_check_domains(e, row, &why);
+    st = check_domains(e, row, &why);
     if (st == ST_OK)
         return ST_OK;
     if (strcmp(why.sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ||
