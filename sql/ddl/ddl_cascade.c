@@ -287,6 +287,14 @@ static const struct object *lost_by_part(const struct drop_set *d, const struct 
     return lost;
 }
 
+/* A name that is no function's never takes a whole table along, nor a part of another role's. Such
+ * a table fails until the name is back. */
+static bool follows_names(const struct drop_set *d, const struct object *o, const struct ref *r)
+{
+    return !(d->cascade && r->part == PART_KEY) &&
+           (ddl_is_free(d->c) || ddl_check_owner(d->c, o, NULL) == ST_OK);
+}
+
 /* A body that is a string has no references, as in PostgreSQL. But the values of an index, a
  * generated column or a partition key must stay computable, so those bodies are searched too. */
 static void add_indirect_users(struct drop_set *d, const struct object *f)
@@ -304,7 +312,7 @@ static void add_indirect_users(struct drop_set *d, const struct object *f)
             if ((r->part == PART_GENERATED || r->part == PART_INDEX || r->part == PART_KEY) &&
                 refs_run_code(c, (struct refs){r, 1}))
                 lost = lost_by_part(d, o->table, r, f);
-            if (lost != NULL)
+            if (lost != NULL && (f != NULL || follows_names(d, o, r)))
                 follow(d, o, r, (struct drop_target){.object = lost});
         }
     }

@@ -317,7 +317,7 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
             now = bind_column_meaning(&is, t, k);
             if (before == now || ((before == 0 || now == 0) && may_fail(c, changed, t)))
                 continue;
-            if (before == 0) /* it repairs a DROP that an earlier release allowed */
+            if (before == 0) /* after a DROP that has left the table, this is the only repair */
                 ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                            "table %s has values that were computed with an earlier %s of this "
                            "name; run CHECK TABLE",
