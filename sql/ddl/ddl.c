@@ -574,6 +574,9 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     if (t->partitioning != NULL || t->partition_of != 0)
         TRY(ddl_follow_partitioning(c, t, err));
     TRY(ddl_follow_ttl(c, was, t, err));
+    /* This comes first, because such a table may have lost the column of its conversion. */
+    if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
+        TRY(ddl_check_not_rewritten(c, was, err));
     TRY(ddl_check_collations(c, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
     TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
@@ -583,8 +586,6 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
     TRY(ddl_record_table_event(c, was, t, err));
     TRY(ddl_follow_changes(c, was, t, err));
     c->changed = true;
-    if (was != NULL && t->rewrite.column != 0 && !keeps_shape(was, t))
-        TRY(ddl_check_not_rewritten(c, was, err));
     TRY(ddl_check_region(c, was, t, err));
     if (was != NULL)
         TRY(ddl_follow_indexes(c, was, t, err));
