@@ -282,24 +282,28 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     const struct create_as_stmt *s = stmt;
     const struct ddl_rows *r = c->env->rows;
     struct column *columns = arena_zalloc(c->mem, (r->n_columns + 1) * sizeof *columns);
-    struct index_part part = {(uint16_t)r->n_columns, KEY_ASC};
-    struct index rowid = {.id = 1,
-                          .unique = true,
-                          .primary = true,
-                          .constraint = true,
-                          .state = INDEX_PUBLIC,
-                          .parts = &part,
-                          .n_parts = 1};
-    struct table t = {.name = s->name.name,
-                      .columns = columns,
-                      .n_columns = r->n_columns + 1,
-                      .indexes = &rowid,
-                      .n_indexes = 1,
-                      .next_column_id = (uint32_t)r->n_columns + 2,
-                      .next_index_id = 2};
+    /* The change remembers the table, so it must outlast this call. */
+    struct index_part *part = arena_alloc(c->mem, sizeof *part);
+    struct index *rowid = arena_alloc(c->mem, sizeof *rowid);
+    struct table *t = arena_alloc(c->mem, sizeof *t);
     bool skip;
     enum status st = ST_OK;
 
+    *part = (struct index_part){(uint16_t)r->n_columns, KEY_ASC};
+    *rowid = (struct index){.id = 1,
+                            .unique = true,
+                            .primary = true,
+                            .constraint = true,
+                            .state = INDEX_PUBLIC,
+                            .parts = part,
+                            .n_parts = 1};
+    *t = (struct table){.name = s->name.name,
+                        .columns = columns,
+                        .n_columns = r->n_columns + 1,
+                        .indexes = rowid,
+                        .n_indexes = 1,
+                        .next_column_id = (uint32_t)r->n_columns + 2,
+                        .next_index_id = 2};
     TRY(ddl_check_new(c, &s->name, s->if_not_exists, &skip, err));
     if (skip)
         return ST_OK;
@@ -309,24 +313,24 @@ enum status ddl_create_as(struct change *c, const void *stmt, struct err *err)
     TRY(ddl_check_query_types(c, err));
     TRY(make_columns(c->catalog, s, r, columns, err));
     TRY(ddl_check_column_types(c, columns, r->n_columns, err));
-    t.schema = c->schema;
-    t.owner = c->owner;
-    t.acl = ddl_new_acl(c, OBJECT_TABLE, c->schema);
-    rowid.name = free_index_name(c, NULL, t.name, NULL, "rowid");
-    TRY(ddl_take_id(c, &t.id, err));
+    t->schema = c->schema;
+    t->owner = c->owner;
+    t->acl = ddl_new_acl(c, OBJECT_TABLE, c->schema);
+    rowid->name = free_index_name(c, NULL, t->name, NULL, "rowid");
+    TRY(ddl_take_id(c, &t->id, err));
     if (s->kind == CREATE_AS_MATVIEW)
-        TRY(ddl_define_matview(c, s, &t, err));
+        TRY(ddl_define_matview(c, s, t, err));
     else
-        TRY(drop_violated_domains(c, &t, columns, err));
+        TRY(drop_violated_domains(c, t, columns, err));
     c->changed = true;
-    ddl_own_indexes(c, &t);
-    ddl_set_unlogged(c, &t, s->unlogged);
-    TRY(ddl_set_options(c, &t, &s->options, false, err));
-    TRY(ddl_set_ttl(&t, &s->options, false, err));
-    TRY(put_table(c, &t, err));
+    ddl_own_indexes(c, t);
+    ddl_set_unlogged(c, t, s->unlogged);
+    TRY(ddl_set_options(c, t, &s->options, false, err));
+    TRY(ddl_set_ttl(t, &s->options, false, err));
+    TRY(put_table(c, t, err));
     if (c->claims != NULL)
         TRY(ddl_claim_all(c, err));
-    TRY(ddl_put_query_rows(c, &t, err));
+    TRY(ddl_put_query_rows(c, t, err));
 out:
     return st;
 }
