@@ -52,8 +52,16 @@ proc stall_at {table id} {
         WHEN nextval('${table}_attempts') > 1 THEN true ELSE pg_sleep(600)::text = '' END)"
 }
 
-proc await_stall {table} {
+proc has_ended {pid} {
+    return [expr {[catch {slurp /proc/$pid/stat} stat] || [regexp {\) Z } $stat]}]
+}
+
+# `running` is the channel of start_import. Its output says why an import has ended instead.
+proc await_stall {table {running {}}} {
     cluster::wait "the import to stall" 120000 {
+        if {$running ne "" && [has_ended [pid $running]]} {
+            error "the import has ended: [finish_import $running]"
+        }
         expr {[sql "SELECT is_called FROM ${table}_attempts"] eq "t"}
     }
 }
