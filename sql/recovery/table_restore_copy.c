@@ -137,7 +137,8 @@ static enum status give_to(const struct copy *c, const char *owner, const char *
 {
     enum status st;
 
-    if (runs_code(c) && !roles_is_superuser(c->run->then, c->was->owner)) {
+    if (strcmp(owner, ROLES_UNOWNED) != 0 && runs_code(c) &&
+        !roles_is_superuser(c->run->then, c->was->owner)) {
         owner = ROLES_UNOWNED;
         warning = "belongs to " ROLES_UNOWNED ", because it runs code of its former owner";
     }

@@ -151,8 +151,11 @@ static enum status look_at_newest_backup(struct restore_run *run, const struct t
 
     newest.ts = BACKUP_NEWEST;
     st = open_as_it_was(run->db, &newest, how, &source, err);
-    if (st == ST_OK && source->ts > run->request.ts)
+    if (st == ST_OK && source->ts > run->request.ts) {
         st = later_positions_from(&run->later, source, err);
+        if (!run->request.same_cluster) /* no history tells what happened in between */
+            later_positions_doubt_changed(&run->later, source->all);
+    }
     restore_source_close(source);
     if (st == ST_OK)
         return ST_OK;

@@ -324,6 +324,14 @@ enum status later_positions_from(struct later_positions *p, struct restore_sourc
     return note_all(p, &(struct step){.at = later, .same_cluster = true}, err);
 }
 
+void later_positions_doubt_changed(struct later_positions *all, const struct catalog *later)
+{
+    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
+        if (p->is_restored && p->doubt == NULL && !is_unchanged(p->of.sequence, later))
+            p->doubt = "it was dropped or altered before the newest backup";
+    }
+}
+
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
                            const struct sequence *target, struct sequence_state *io)
 {

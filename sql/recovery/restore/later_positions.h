@@ -41,6 +41,9 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 /* Adds their positions in a later state of the source's cluster. */
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err) MRD_CHECKED;
+/* Doubts the restored sequences that `later`, a catalog of the source's cluster, lacks or has in
+ * another version. Their last positions before that are unknown. */
+void later_positions_doubt_changed(struct later_positions *all, const struct catalog *later);
 /* Moves the position of a listed sequence forward to the furthest one that is known. Returns true
  * if `target`, which gets that position, then has no values left. */
 bool later_positions_apply(const struct later_positions *p, uint32_t sequence,
