@@ -11,8 +11,11 @@ namespace eval server {
     variable pid
 }
 
+# A server that starts deletes the temporary tables in its tmpdir, so no two may share one.
 proc server::options {i} {
+    file mkdir [cluster::root]/scratch$i
     return [list --no-defaults --datadir=[cluster::root]/source$i --user=[exec id -un] \
+        --tmpdir=[cluster::root]/scratch$i \
         --innodb-buffer-pool-size=32M --innodb-use-native-aio=0 --performance-schema=OFF \
         {*}[expr {$::flavor eq "mariadb" ? "--innodb-log-file-size=16M" : "--mysqlx=OFF"}]]
 }
