@@ -678,6 +678,18 @@ static enum status check_identity(const struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
+/* The search passes over other roles' tables and over the operators of extensions. Their functions
+ * must not come to mean a namesake of such an object. */
+static bool are_named_in_bodies(const struct object *const *objects, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!object_is_type(objects[i]) && objects[i]->collation == NULL &&
+            objects[i]->kind != OBJECT_EXTENSION)
+            return false;
+    }
+    return n > 0;
+}
+
 enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
                              bool cascade, struct err *err)
 {
@@ -691,7 +703,7 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
     for (size_t i = 0, n_added = d.objects.n; i < n_added; i++)
         add_dependents(&d, (struct drop_target){.object = d.objects.items[i]});
     TRY(finish(&d, err));
-    if (!cascade && n > 0 && objects[0]->kind == OBJECT_EXTENSION) /* for its operators */
+    if (!cascade && are_named_in_bodies(objects, n))
         TRY(ddl_check_meanings(c, objects[0], err));
 out:
     drop_set_fini(&d);
