@@ -66,6 +66,12 @@ static void replace_deleted_files(struct retirer *r, struct store *s)
     (void)retirer_request_erasure(r);
 }
 
+/* Free blocks of the data file keep a node writable, but its log cannot use them. */
+static bool lacks_space(struct store *s, const struct seglog_usage *u)
+{
+    return store_read_only(s) || engine_spare_bytes(s->engine) < u->segment_bytes;
+}
+
 static enum status flush_if_wanted(struct retirer *r, struct store *s, struct err *err)
 {
     struct seglog_usage u = seglog_usage(s->log);
@@ -76,7 +82,7 @@ static enum status flush_if_wanted(struct retirer *r, struct store *s, struct er
     if (u.first < r->flushing)
         return ST_OK;
     atomic_store(&r->erasures_done, r->erasures_flushing);
-    frees_space |= store_read_only(s) && u.file_bytes > u.segment_bytes / LOW_DISK_PART;
+    frees_space |= lacks_space(s, &u) && u.file_bytes > u.segment_bytes / LOW_DISK_PART;
     if (!frees_space && erasures == r->erasures_flushing)
         return ST_OK;
     TRY(seglog_finish_segments(s->log, err));

@@ -470,6 +470,11 @@ bool engine_is_spent(const struct engine *e)
     return e->reserve != NULL && reserve_is_spent(e->reserve);
 }
 
+uint64_t engine_spare_bytes(const struct engine *e)
+{
+    return e->reserve != NULL ? reserve_spare(e->reserve) : UINT64_MAX;
+}
+
 void engine_stats(struct engine *e, struct engine_stats *out)
 {
     memset(out, 0, sizeof *out);

@@ -136,6 +136,9 @@ enum status engine_meta_write(struct engine *e, uint32_t format, struct bytes ro
 /* Looks at the disk, and fills the reserve again if there is room. Any thread. */
 enum disk_room engine_room(struct engine *e);
 bool engine_is_spent(const struct engine *e); /* the reserve is in use: DISK_SPENT; one load */
+/* Returns the space for new files that the last engine_room() found. Unlike that function, it does
+ * not count free blocks inside the data file, which only rows can use. */
+uint64_t engine_spare_bytes(const struct engine *e);
 
 struct engine_stats {
     uint64_t syncs; /* commits with ENGINE_SYNC */

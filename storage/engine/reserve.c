@@ -18,9 +18,10 @@ enum { STEP_BYTES = 1024 * 1024, WAIT_NS = 50 * NS_PER_MS };
 
 struct reserve {
     int fd;
-    uint64_t bytes;       /* when it is whole; 0: there is none */
-    pthread_mutex_t mu;   /* a leaf: the size of the file */
-    _Atomic uint64_t has; /* size of the file */
+    uint64_t bytes;          /* when it is whole; 0: there is none */
+    pthread_mutex_t mu;      /* a leaf: the size of the file */
+    _Atomic uint64_t has;    /* size of the file */
+    _Atomic uint64_t unused; /* free on the disk at the last look */
     atomic_bool waits;
     bool low; /* guarded by mu */
 };
@@ -152,7 +153,8 @@ enum disk_room reserve_look(struct reserve *r, uint64_t within)
         return DISK_ROOM;
     pthread_mutex_lock(&r->mu);
     fill_locked(r, within);
-    r->low = is_low(r, free_bytes(r), within, r->low);
+    atomic_store(&r->unused, free_bytes(r));
+    r->low = is_low(r, atomic_load(&r->unused), within, r->low);
     if (r->bytes > atomic_load(&r->has))
         room = DISK_SPENT;
     else if (r->low)
@@ -164,4 +166,13 @@ enum disk_room reserve_look(struct reserve *r, uint64_t within)
 bool reserve_is_spent(const struct reserve *r)
 {
     return atomic_load_explicit(&r->has, memory_order_relaxed) < r->bytes;
+}
+
+uint64_t reserve_spare(const struct reserve *r)
+{
+    uint64_t unused = atomic_load(&r->unused);
+
+    if (r->bytes == 0)
+        return UINT64_MAX;
+    return unused > low_mark(r) ? unused - low_mark(r) : 0;
 }

@@ -40,5 +40,8 @@ void reserve_wait(struct reserve *r, bool waits);
  * free, for they do not shrink. */
 enum disk_room reserve_look(struct reserve *r, uint64_t within);
 bool reserve_is_spent(const struct reserve *r); /* one load */
+/* Returns what the last look found free above the low mark, outside the store's files. UINT64_MAX
+ * if there is no reserve. */
+uint64_t reserve_spare(const struct reserve *r);
 
 #endif

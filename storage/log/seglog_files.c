@@ -8,6 +8,7 @@
 enum {
     SMALLEST_PART = 64, /* the first segment is this part of a full one */
     LOW_DISK_PART = 16, /* on a low disk none is larger than this part, unless its frame is */
+    ROOM_PART = 4,      /* one that is larger takes at most this part of the disk's spare space */
     SPARES_MAX = SEGLOG_KEPT_SEGMENTS
 };
 
@@ -30,15 +31,26 @@ static void discard_locked(struct seglog *l, struct segment s)
     *ARRAY_PUSH(&l->strays) = s.number;
 }
 
+/* A segment is written in full when it is made. A large one could take the last of a disk that has
+ * just been freed, and so make the node refuse writes again. */
+static uint32_t affordable_sectors(struct seglog *l)
+{
+    uint32_t least = (l->full_sectors + LOW_DISK_PART - 1) / LOW_DISK_PART;
+    uint64_t share;
+
+    if (engine_room(l->engine) != DISK_ROOM)
+        return least;
+    share = engine_spare_bytes(l->engine) / ROOM_PART / LOG_SECTOR;
+    return share < least ? least : share > l->full_sectors ? l->full_sectors : (uint32_t)share;
+}
+
 /* Segments grow with the log, so that a new or idle node writes little in advance. */
 static uint32_t usual_sectors(struct seglog *l)
 {
     uint32_t smallest = (l->full_sectors + SMALLEST_PART - 1) / SMALLEST_PART;
-    uint32_t largest = l->full_sectors;
+    uint32_t largest = affordable_sectors(l);
     uint64_t wanted;
 
-    if (engine_room(l->engine) != DISK_ROOM)
-        largest = (l->full_sectors + LOW_DISK_PART - 1) / LOW_DISK_PART;
     pthread_mutex_lock(&l->mu);
     wanted = 2 * (l->sectors_written - l->sectors_at_finish);
     pthread_mutex_unlock(&l->mu);
@@ -151,7 +163,7 @@ enum status seglog_prepare(struct seglog *l, struct err *err)
 
     pthread_mutex_lock(&l->files_mu);
     number = wanted_number(l);
-    if (number != 0 && engine_room(l->engine) == DISK_ROOM)
+    if (number != 0 && engine_room(l->engine) == DISK_ROOM && engine_spare_bytes(l->engine) > 0)
         st = add_segment_locked(l, number, 1, err);
     pthread_mutex_unlock(&l->files_mu);
     return st;

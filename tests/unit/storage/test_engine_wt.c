@@ -20,6 +20,8 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "storage/log/plog.h"
+#include "storage/log/seglog.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_layout.h"
 
@@ -560,6 +562,43 @@ static void full_disk_is_met_by_the_reserve(void **state)
     assert_int_equal(umount(*state), 0);
 }
 
+/* The next segment would be twice the 6 MiB logged, with 10 MiB left above the low mark. */
+static void segment_made_in_advance_leaves_room(void **state)
+{
+    static const uint8_t payload[6 << 20];
+    struct engine_options opts = {.dir = *state,
+                                  .cache_bytes = 32 << 20,
+                                  .log_file_bytes = 1 << 20,
+                                  .reserve_bytes = 16 << 20};
+    node_id voters[PAXOS_VOTERS_MAX];
+    struct buf rows = {0};
+    struct seglog *log;
+    struct engine *e;
+    uint64_t before;
+    size_t n;
+
+    if (mount("mrd-test", *state, "tmpfs", 0, "size=39m") != 0) {
+        print_message("++++ segment on a small disk SKIPPED: mayMount\n");
+        skip();
+    }
+    assert_int_equal(engine_wt_open(&opts, &e, NULL), ST_OK);
+    assert_int_equal(seglog_open(&(struct seglog_options){.engine = e}, &log, NULL), ST_OK);
+    assert_int_equal(plog_voters(e, 1, &(struct plog_origin){0}, voters, &n, NULL), ST_OK);
+    seglog_enable(log);
+    plog_add_entry(&rows, 1,
+                   &(struct paxos_entry){
+                       .slot = 1, .ballot = {1, 1}, .payload = bytes_of(payload, sizeof payload)});
+    assert_int_equal(seglog_write(log, buf_bytes(&rows), NULL), ST_OK);
+    before = seglog_usage(log).file_bytes;
+    assert_int_equal(seglog_prepare(log, NULL), ST_OK);
+    assert_true(seglog_usage(log).file_bytes > before);
+    assert_int_equal(engine_room(e), DISK_ROOM);
+    buf_fini(&rows);
+    seglog_close(log);
+    engine_close(e);
+    assert_int_equal(umount(*state), 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(int argc, char **argv)
@@ -572,6 +611,7 @@ int main(int argc, char **argv)
         TEST(store_open_twice_is_refused),
         TEST(cache_too_small_is_refused),
         TEST(full_disk_is_met_by_the_reserve),
+        TEST(segment_made_in_advance_leaves_room),
         TEST(last_write_of_a_key_counts_beside_checkpoints),
         TEST(churn_beyond_the_cache_leaves_lookaside_alone),
         TEST(stalled_reader_leaves_lookaside_alone),
