@@ -711,7 +711,8 @@ static __attribute__((noinline)) enum status decode_key(const struct table *t,
     const struct index *primary = &t->indexes[0];
     struct rd r = rd_of(key);
     size_t n_own = parts_wanted(ix, want);
-    size_t n_primary = ix->primary ? 0 : parts_wanted(primary, want);
+    /* The value of a unique entry has the primary key, and is quicker to read. */
+    size_t n_primary = ix->primary || ix->unique ? 0 : parts_wanted(primary, want);
     bool whole = n_own == ix->n_parts;
     enum status st = ST_OK;
 
@@ -730,7 +731,7 @@ static __attribute__((noinline)) enum status decode_key(const struct table *t,
         (void)row_get_term(&r, mem);
     else
         TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
-    if (n_primary > 0 && (!ix->unique || rd_left(&r) > 0)) {
+    if (n_primary > 0) {
         TRY(decode_parts(&r, t, primary, n_primary, want, slots, mem, err));
         whole = n_primary == primary->n_parts;
     } else {
@@ -770,7 +771,8 @@ enum status row_entry_pk(const struct table *t, const struct index *ix, struct b
     struct datum v;
     size_t table_len; /* of the database and table ids, with which the row's key begins too */
 
-    if (t->n_levels > 0) /* the parts stand there, but a row's key has more between them */
+    /* The key of an interleaved row has more between the parts than the entry has. */
+    if (ix->unique || t->n_levels > 0)
         return ST_NOTFOUND;
     (void)key_get_id(&r);
     (void)key_get_id(&r);
