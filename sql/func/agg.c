@@ -667,12 +667,18 @@ const struct agg *agg_at(size_t i)
     return i < N_AGGS ? &table[i] : i == N_AGGS ? &count_star : NULL;
 }
 
+/* Most names differ in their first letter, which saves the call. */
+static bool has_name(const struct agg *a, const char *name)
+{
+    return a->name[0] == name[0] && strcmp(a->name, name) == 0;
+}
+
 bool agg_exists(const char *schema, const char *name)
 {
     if (!known_schema(schema))
         return false;
     for (int i = 0; i < N_AGGS; i++)
-        if (strcmp(table[i].name, name) == 0)
+        if (has_name(&table[i], name))
             return true;
     return false;
 }
@@ -737,8 +743,8 @@ enum status agg_resolve(const char *schema, const char *name, bool star, const e
         *out = &count_star;
         return ST_OK;
     }
-    for (int i = 0; !star && known_schema(schema) && i < N_AGGS; i++) {
-        int f = strcmp(table[i].name, name) == 0 ? fit(&table[i], args, n) : -1;
+    for (int i = star || !known_schema(schema) ? N_AGGS : 0; i < N_AGGS; i++) {
+        int f = has_name(&table[i], name) ? fit(&table[i], args, n) : -1;
 
         if (f > best_fit) {
             best_fit = f;
