@@ -1,5 +1,5 @@
 /*
- * row_copy.h - copies of small rows in the entries of a key with a nondeterministic collation.
+ * row_copy.h - copies of small rows in the entries of a key with an ICU collation.
  *
  * Such a key cannot order the rows (L2 in docs/internals/collations.md), so a listing by it would
  * look up every row. Its entries therefore have the row's value in front of their own fields. A
@@ -17,11 +17,10 @@ enum {
 };
 
 /* Returns whether the index's entries may have copies. This never changes while the index has its
- * id. No foreign key can refer to such an index, so rewriting an entry blocks no check of one. */
+ * id. */
 static inline bool index_copies_rows(const struct table *t, const struct index *ix)
 {
-    return ix->collations != NULL && ix->unique && index_merges_spellings(ix) &&
-           table_row_id(t) >= 0;
+    return ix->collations != NULL && ix->unique && index_has_sort_keys(ix) && table_row_id(t) >= 0;
 }
 
 /* Appends the value of the row in the primary index, unless it is too large for a copy. Returns

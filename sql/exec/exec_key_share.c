@@ -8,6 +8,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/row_copy.h"
 #include "sql/exec/exec_int.h"
+#include "sql/exec/exec_write.h"
 
 struct kept_entry {
     struct bytes key;
@@ -51,10 +52,44 @@ out:
     return st;
 }
 
+/* Clears `found` in those of the locked entries that now belong to another row. */
+static enum status forget_taken(struct node *n, const struct table *t, const struct index *ix,
+                                const struct kept_entry *kept, struct mvcc_item *items,
+                                size_t n_items, struct arena *mem, struct err *err)
+{
+    struct write_env w = {.txn = n->run->o.txn, .pool = n->run->o.pool, .mem = mem, .table = t};
+    struct mvcc_item *newest = arena_alloc(mem, n_items * sizeof *newest);
+    size_t n_locked = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n_items; i++)
+        if (items[i].found)
+            newest[n_locked++] = (struct mvcc_item){.key = kept[i].key};
+    for (size_t at = 0, got; at < n_locked; at += got)
+        TRY(txn_get_many(w.txn, &newest[at], n_locked - at, TXN_LOCK_KEY_SHARE, mem, &got, err));
+    for (size_t i = 0; i < n_items; i++) {
+        struct bytes owner = {0};
+
+        if (!items[i].found)
+            continue;
+        if (newest->found)
+            TRY(write_row_key_of_entry(&w, ix, newest->key, newest->value, &owner, err));
+        items[i].found = bytes_eq(owner, kept[i].row->key);
+        newest++;
+    }
+out:
+    return st;
+}
+
+/* Every update rewrites an entry that copies its row. So only the key of such an entry is locked,
+ * as by the check of a foreign key, and its timestamp does not tell whether the key has changed. */
 static enum status keep_entries(struct node *n, const struct rte *r, const struct index *ix,
                                 struct lookups *l, struct err *err)
 {
-    const struct txn_locking how = {.lock = TXN_LOCK_SHARED, .wait = r->wait};
+    const bool has_copies = index_copies_rows(r->table, ix);
+    const struct txn_locking whole = {.lock = TXN_LOCK_SHARED, .wait = r->wait};
+    const struct txn_locking key = {.lock = TXN_LOCK_KEY_SHARE, .wait = r->wait};
+    const struct txn_locking *how = has_copies ? &key : &whole;
     struct kept_entry *kept = arena_alloc(l->mem, l->n * sizeof *kept);
     struct mvcc_item *items = arena_alloc(l->mem, l->n * sizeof *items);
     struct txn *t = n->run->o.txn;
@@ -65,11 +100,13 @@ static enum status keep_entries(struct node *n, const struct rte *r, const struc
     for (size_t i = 0; i < n_kept; i++)
         items[i] = (struct mvcc_item){.key = kept[i].key};
     for (size_t at = 0; at < n_kept; at += got)
-        TRY(txn_lock_rows(t, &items[at], n_kept - at, &how, l->mem, &got, err));
+        TRY(txn_lock_rows(t, &items[at], n_kept - at, how, l->mem, &got, err));
+    if (has_copies)
+        TRY(forget_taken(n, r->table, ix, kept, items, n_kept, l->mem, err));
     for (size_t i = 0; i < n_kept; i++) {
-        if (items[i].found && items[i].ts <= txn_moment(t))
+        if (items[i].found && (has_copies || items[i].ts <= txn_moment(t)))
             continue;
-        TRY(txn_lock_rows(t, kept[i].row, 1, &how, l->mem, &got, err));
+        TRY(txn_lock_rows(t, kept[i].row, 1, &whole, l->mem, &got, err));
     }
 out:
     return st;
@@ -81,9 +118,8 @@ static enum status keep_all_entries(struct node *n, const struct rte *r, struct 
     const struct table *t = r->table;
     enum status st = ST_OK;
 
-    /* Every update rewrites an entry that copies its row, and no foreign key can refer to one. */
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes && l->n > 0; ix++)
-        if (ix->unique && !ix->primary && index_is_plain_key(t, ix) && !index_copies_rows(t, ix))
+        if (ix->unique && !ix->primary && index_is_plain_key(t, ix))
             TRY(keep_entries(n, r, ix, l, err));
 out:
     return st;

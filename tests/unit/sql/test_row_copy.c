@@ -1,4 +1,4 @@
-/* L5: the copies of rows in the entries of a key with a nondeterministic collation. */
+/* L5: the copies of rows in the entries of a key with an ICU collation. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -163,6 +163,22 @@ static void jobs_write_copies(void **state)
     expect_listing(t, "1|A9|9B|x\n1|a10|10B|~", 10003);
 }
 
+static void referenced_deterministic_key_has_copies(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "ALTER TABLE f ALTER name TYPE text COLLATE \"und-x-icu\"", "");
+    expect(t,
+           "CREATE TABLE link (dir int, name text, FOREIGN KEY (dir, name) REFERENCES f "
+           "ON UPDATE CASCADE ON DELETE CASCADE);"
+           "INSERT INTO link VALUES (1, 'A9'), (2, 'b')",
+           "");
+    expect(t, "UPDATE f SET name = 'B9', size = 8 WHERE name = 'A9'", "");
+    expect(t, "UPDATE f SET note = 'n' WHERE size = 10; DELETE FROM f WHERE dir = 2", "");
+    expect_listing(t, "1|a10|10|n\n1|B9|8|x", 2);
+    expect(t, "SELECT * FROM link", "1|B9");
+}
+
 static void partition_with_other_column_order_reads_its_copies(void **state)
 {
     struct sqltest *t = *state;
@@ -187,6 +203,7 @@ int main(void)
         CASE(large_rows_are_looked_up),
         CASE(copies_follow_changes_of_columns),
         CASE(jobs_write_copies),
+        CASE(referenced_deterministic_key_has_copies),
         CASE(partition_with_other_column_order_reads_its_copies),
     };
 
