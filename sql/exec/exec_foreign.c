@@ -11,6 +11,7 @@
 #include "sql/exec/exec_foreign_find.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
+#include "sql/types/datum_same.h"
 #include "sql/types/type_ops.h"
 #include "txn/gateway/bulk_reads.h"
 #include "txn/gateway/key_fence.h"
@@ -131,29 +132,13 @@ out:
     return st;
 }
 
-/* Of two equal values: are they written differently, as 1.0 and 1.000 are? */
-static bool spelled_differently(const struct datum *a, const struct datum *b)
-{
-    struct buf x = {0}, y = {0};
-    bool differ;
-
-    if (!type_key_is_inexact(a->type))
-        return false;
-    datum_to_binary(a, &x);
-    datum_to_binary(b, &y);
-    differ = !bytes_eq(buf_bytes(&x), buf_bytes(&y));
-    buf_fini(&x);
-    buf_fini(&y);
-    return differ;
-}
-
 /* As in PostgreSQL, a parent's key has changed also where the new one is equal but not identical. `old` has no NULL. */
 static bool key_changed(const struct link *l, const struct datum *old, const struct datum *fresh)
 {
     bool changed = columns_differ(old, fresh, l->parent_columns, l->n);
 
     for (size_t i = 0; !changed && i < l->n; i++)
-        changed = spelled_differently(&old[l->parent_columns[i]], &fresh[l->parent_columns[i]]);
+        changed = datum_is_respelled(&old[l->parent_columns[i]], &fresh[l->parent_columns[i]]);
     return changed;
 }
 
