@@ -20,6 +20,7 @@
 #include "sql/exec/exec_write_int.h"
 #include "sql/limits.h"
 #include "sql/services/activity/usage.h"
+#include "sql/types/datum_same.h"
 #include "sql/types/type_ops.h"
 #include "txn/changes/tracked.h"
 #include "txn/gateway/row_locks.h"
@@ -530,10 +531,7 @@ static bool key_changes_in_place(const struct table *t, const struct datum *old,
     const struct index *pk = &t->indexes[0];
 
     for (size_t i = 0; i < pk->n_parts; i++) {
-        const struct datum *a = &old[pk->parts[i].column], *b = &fresh[pk->parts[i].column];
-
-        if (!row_key_exact(a->type) &&
-            (type_ops(a->type)->form != FORM_BYTES || !bytes_eq(a->s, b->s)))
+        if (datum_is_respelled(&old[pk->parts[i].column], &fresh[pk->parts[i].column]))
             return true;
     }
     return false;
@@ -554,7 +552,8 @@ static enum status update_entry(struct write_env *w, const struct index *ix, boo
     }
     if (!index_takes(ix, old) || !index_takes(ix, fresh))
         return cross_border(w, ix, old, fresh, err);
-    if (!moves && !ix->primary && !pk_moves && !value_may_differ(w->table, ix, old, fresh))
+    if (!moves && !ix->primary && !pk_moves && !value_may_differ(w->table, ix, old, fresh) &&
+        !key_changes_in_place(w->table, old, fresh))
         return ST_OK;
     if (ix->unique && ix->state == INDEX_WRITE_ONLY)
         return update_shared(w, ix, !moves && !pk_moves, old, fresh, err);

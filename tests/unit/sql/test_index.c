@@ -161,6 +161,40 @@ static void index_of_an_added_constraint_is_kept(void **state)
     check_index(t);
 }
 
+static void index_follows_the_spelling_of_the_primary_key(void **state)
+{
+    static const char *const keys[][3] = {{"citext", "readme", "README"},
+                                          {"numeric", "1.0", "1.00"},
+                                          {"float8", "0", "-0"},
+                                          {"interval", "1 day", "24:00:00"},
+                                          {"jsonb", "1", "1.0"},
+                                          {"numeric[]", "{1}", "{1.0}"},
+                                          {"numrange", "[1,2)", "[1.0,2)"},
+                                          {"bpchar", "a", "a "}};
+    struct sqltest *t = *state;
+    char sql[512];
+
+    t->tags = false;
+    expect(t, "CREATE EXTENSION citext", "");
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        snprintf(sql, sizeof sql,
+                 "CREATE TABLE w (id %s PRIMARY KEY, u int UNIQUE, v int, n int);"
+                 "CREATE INDEX ON w (v); INSERT INTO w VALUES ('%s', 1, 1, 0);"
+                 "UPDATE w SET id = '%s'",
+                 keys[i][0], keys[i][1], keys[i][2]);
+        expect(t, sql, "");
+        expect(t, "SELECT id FROM w WHERE u = 1", keys[i][2]);
+        expect(t, "SELECT id FROM w WHERE v = 1", keys[i][2]);
+        snprintf(sql, sizeof sql,
+                 "INSERT INTO w VALUES ('%s') ON CONFLICT (id) DO UPDATE SET id = excluded.id",
+                 keys[i][1]);
+        expect(t, sql, "");
+        expect(t, "SELECT id FROM w WHERE u = 1", keys[i][1]);
+        expect(t, "CHECK TABLE w", "");
+        expect(t, "DROP TABLE w", "");
+    }
+}
+
 static void index_follows_every_write(void **state)
 {
     struct sqltest *t = *state;
@@ -450,6 +484,7 @@ int main(void)
         CASE(index_jobs_take_no_names),
         CASE(index_of_an_added_constraint_is_kept),
         CASE(index_follows_every_write),
+        CASE(index_follows_the_spelling_of_the_primary_key),
         CASE(index_rows_come_in_its_order),
         CASE(index_filters_entries_before_rows),
         CASE(filter_fails_where_its_row_is_reached),
