@@ -19,6 +19,7 @@
 #include <limits.h>
 #include <spawn.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,12 +35,23 @@ static inline int remove_entry(const char *path, const struct stat *sb, int flag
     return remove(path);
 }
 
+/* The journal decides what a power loss keeps, so real syncs would only cost time. */
+static inline const char *scratch_directory(void)
+{
+    struct statvfs memory;
+
+    return access("/dev/shm", W_OK) == 0 && statvfs("/dev/shm", &memory) == 0 &&
+                   (uint64_t)memory.f_bavail * memory.f_frsize >= 1U << 30
+               ? "/dev/shm"
+               : "/var/tmp";
+}
+
 static inline int setup(void **state)
 {
     struct place *p = calloc(1, sizeof *p);
 
     assert_non_null(p);
-    snprintf(p->root, sizeof p->root, "/var/tmp/mrd-power-XXXXXX");
+    snprintf(p->root, sizeof p->root, "%s/mrd-power-XXXXXX", scratch_directory());
     assert_non_null(mkdtemp(p->root));
     snprintf(p->dir, sizeof p->dir, "%s/disk", p->root);
     snprintf(p->journal, sizeof p->journal, "%s/journal", p->root);
