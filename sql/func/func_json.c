@@ -89,17 +89,22 @@ static enum status get_text(FUNC_ARGS)
     return get_part(true, env, args, n, mem, out, err);
 }
 
-static enum status follow(bool text, const struct datum *from, const struct json_path *path,
-                          struct arena *mem, struct datum *out, struct err *err)
+static enum status follow(const struct func_env *env, bool text, const struct datum *from,
+                          const struct json_path *path, struct arena *mem, struct datum *out,
+                          struct err *err)
 {
     struct bytes v = from->s;
 
     for (size_t i = 0; i < path->n; i++) {
+        enum status st = limit_count(env, v.len, err); /* each level reads all below it */
         int64_t at;
-        bool found = json_kind(v) == JSON_ARRAY
-                         ? json_path_index(path->items[i], &at) && json_item(v, at, NULL, &v)
-                         : json_member(v, path->items[i], mem, &v);
+        bool found;
 
+        if (st != ST_OK)
+            return st;
+        found = json_kind(v) == JSON_ARRAY
+                    ? json_path_index(path->items[i], &at) && json_item(v, at, NULL, &v)
+                    : json_member(v, path->items[i], mem, &v);
         if (!found) {
             *out = datum_null(text ? TYPE_TEXT : from->type);
             return ST_OK;
@@ -114,7 +119,7 @@ static enum status get_path_part(bool text, FUNC_ARGS)
 
     FUNC_UNUSED;
     if (!path.has_null)
-        return follow(text, &args[0], &path, mem, out, err);
+        return follow(env, text, &args[0], &path, mem, out, err);
     *out = datum_null(text ? TYPE_TEXT : args[0].type);
     return ST_OK;
 }
@@ -136,7 +141,7 @@ static enum status extract_part(bool text, FUNC_ARGS)
     FUNC_UNUSED;
     for (size_t i = 1; i < n; i++)
         path.items[i - 1] = args[i].s;
-    return follow(text, &args[0], &path, mem, out, err);
+    return follow(env, text, &args[0], &path, mem, out, err);
 }
 
 static enum status extract_path(FUNC_ARGS)

@@ -166,6 +166,7 @@ struct change {
     enum edit edit;
     const struct json_path *path;
     struct bytes value;
+    const struct func_env *env;
     struct arena *mem;
     struct err *err;
 };
@@ -192,15 +193,9 @@ static enum status add_item(const struct change *c, size_t level, const struct j
 static enum status change_item(const struct change *c, size_t level, const struct json_iter *it,
                                struct buf *out)
 {
-    struct buf inner = {0};
-    enum status st = ST_OK;
-
     if (level + 1 < c->path->n) {
-        st = change_at(c, level + 1, it->value, &inner);
-        if (st == ST_OK)
-            put_item(out, it, buf_bytes(&inner));
-        buf_fini(&inner);
-        return st;
+        put_item(out, it, bytes_str(""));
+        return change_at(c, level + 1, it->value, out);
     }
     if (it->object && (c->edit == EDIT_INSERT_BEFORE || c->edit == EDIT_INSERT_AFTER))
         return reject(c->err, "cannot replace existing key");
@@ -210,7 +205,7 @@ static enum status change_item(const struct change *c, size_t level, const struc
         put_item(out, it, c->value);
     if (c->edit == EDIT_INSERT_BEFORE)
         put_item(out, it, it->value);
-    return st;
+    return ST_OK;
 }
 
 static bool adds_at(const struct change *c, size_t level)
@@ -292,16 +287,18 @@ static enum status change_at(const struct change *c, size_t level, struct bytes 
         put_bytes(out, v); /* the path ends here */
         return ST_OK;
     }
+    TRY(limit_count(c->env, v.len, c->err)); /* each level reads all below it */
     buf_put_u8(out, object ? '{' : '[');
     st = object ? change_object(c, level, v, out) : change_array(c, level, v, out);
     buf_put_u8(out, object ? '}' : ']');
+out:
     return st;
 }
 
 static enum status change(enum edit edit, struct bytes value, FUNC_ARGS)
 {
     struct json_path path = {0};
-    struct change c = {edit, &path, value, mem, err};
+    struct change c = {edit, &path, value, env, mem, err};
     struct buf text = {0};
     enum status st = flat_path(&args[1], mem, &path, err);
 
@@ -377,7 +374,8 @@ static enum status assign(FUNC_ARGS)
 {
     enum { FIRST_KEY = 3 };
     struct json_path path = {arena_alloc(mem, n * sizeof *path.items), n - FIRST_KEY, false};
-    struct change c = {EDIT_ASSIGN, &path, args[2].null ? bytes_str("null") : args[2].s, mem, err};
+    struct change c = {EDIT_ASSIGN, &path, args[2].null ? bytes_str("null") : args[2].s,
+                       env,         mem,   err};
     struct buf text = {0};
     enum status st;
 
@@ -402,34 +400,12 @@ const struct func func_jsonb_assign = {.name = "[]=",
                                        .variadic = true,
                                        .call = assign};
 
-/* Members that are null go; items stay. Calls itself as above. */
-static void put_stripped(struct bytes v, struct buf *out)
-{
-    struct json_iter it = json_items(v);
-    struct buf inner = {0};
-
-    if (json_kind(v) < JSON_ARRAY) {
-        put_bytes(out, v);
-        return;
-    }
-    buf_put_u8(out, it.object ? '{' : '[');
-    while (json_next(&it)) {
-        if (it.object && json_kind(it.value) == JSON_NULL)
-            continue;
-        buf_reset(&inner);
-        put_stripped(it.value, &inner);
-        put_item(out, &it, buf_bytes(&inner));
-    }
-    buf_put_u8(out, it.object ? '}' : ']');
-    buf_fini(&inner);
-}
-
 static enum status strip_nulls(FUNC_ARGS)
 {
     struct buf text = {0};
 
     FUNC_UNUSED;
-    put_stripped(args[0].s, &text);
+    json_put_stripped(&text, args[0].s);
     return put_jsonb(env, &text, mem, out, err);
 }
 
@@ -440,28 +416,24 @@ static void put_line(struct buf *out, int indent)
         buf_put(out, "    ", 4);
 }
 
-static void put_pretty(struct bytes v, int indent, struct buf *out)
+static void put_pretty(struct bytes v, struct buf *out)
 {
-    struct json_iter it = json_items(v);
-    bool first = true;
+    int indent = 0;
 
-    if (json_kind(v) < JSON_ARRAY) {
-        put_bytes(out, v);
-        return;
-    }
-    buf_put_u8(out, it.object ? '{' : '[');
-    for (; json_next(&it); first = false) {
-        if (!first)
-            buf_put_u8(out, ',');
-        put_line(out, indent + 1);
-        if (it.object) {
-            put_bytes(out, it.key);
+    for (struct json_walk w = {.rest = v}; json_step(&w);) {
+        if (json_closes(&w)) {
+            put_line(out, --indent);
+        } else if (indent > 0) {
+            json_put_lead(out, &(struct json_walk){.token = w.token});
+            put_line(out, indent);
+        }
+        if (w.key.len > 0) {
+            put_bytes(out, w.key);
             buf_put(out, ": ", 2);
         }
-        put_pretty(it.value, indent + 1, out);
+        put_bytes(out, w.token);
+        indent += !json_closes(&w) && json_kind(w.token) >= JSON_ARRAY;
     }
-    put_line(out, indent);
-    buf_put_u8(out, it.object ? '}' : ']');
 }
 
 static enum status pretty(FUNC_ARGS)
@@ -470,7 +442,7 @@ static enum status pretty(FUNC_ARGS)
     enum status st;
 
     FUNC_UNUSED;
-    put_pretty(args[0].s, 0, &text);
+    put_pretty(args[0].s, &text);
     st = limit_value(env, mem, text.len, err);
     if (st == ST_OK)
         st = func_put_text(arena_copy(mem, buf_bytes(&text)), out);

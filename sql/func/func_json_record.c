@@ -258,33 +258,6 @@ static enum status jsonb_object(FUNC_ARGS)
     return make_object(TYPE_JSONB, env, args, n, mem, out, err);
 }
 
-/* No deeper than JSON_DEPTH_MAX. */
-static void put_stripped(struct bytes v, struct buf *out)
-{
-    struct json_iter it = json_items(v);
-    enum json_kind kind = json_kind(v);
-    bool first = true;
-
-    if (kind != JSON_ARRAY && kind != JSON_OBJECT) {
-        v = json_trim(v);
-        buf_put(out, v.ptr, v.len);
-        return;
-    }
-    buf_put_u8(out, kind == JSON_ARRAY ? '[' : '{');
-    while (json_next(&it)) {
-        if (kind == JSON_OBJECT && json_kind(it.value) == JSON_NULL)
-            continue;
-        buf_put(out, ",", !first);
-        first = false;
-        if (kind == JSON_OBJECT) {
-            buf_put(out, it.key.ptr, it.key.len);
-            buf_put_u8(out, ':');
-        }
-        put_stripped(it.value, out);
-    }
-    buf_put_u8(out, kind == JSON_ARRAY ? ']' : '}');
-}
-
 static enum status strip_nulls(FUNC_ARGS)
 {
     struct buf made = {0};
@@ -292,7 +265,7 @@ static enum status strip_nulls(FUNC_ARGS)
     (void)n;
     if (json_check(args[0].s, err) != ST_OK) /* functions can build deeper ones than can be read */
         return ST_REJECT;
-    put_stripped(args[0].s, &made);
+    json_put_stripped(&made, args[0].s);
     return json_put_made(args[0].type, env, &made, mem, out, err);
 }
 

@@ -96,19 +96,16 @@ out:
     return st;
 }
 
-/* Recurses at most JSON_DEPTH_MAX deep. */
 static enum status add_json(const struct ts_context *c, struct ts_document *d, struct bytes v,
                             unsigned wanted)
 {
-    struct json_iter it = json_items(v);
     enum status st = ST_OK;
 
-    if ((wanted >> json_kind(v) & 1) != 0)
-        return add_scalar(c, d, v);
-    while (json_next(&it)) {
-        if (it.object && (wanted & JSON_KEYS) != 0)
-            TRY(add_scalar(c, d, it.key));
-        TRY(add_json(c, d, it.value, wanted));
+    for (struct json_walk w = {.rest = v}; json_step(&w);) {
+        if (w.key.len > 0 && (wanted & JSON_KEYS) != 0)
+            TRY(add_scalar(c, d, w.key));
+        if (!json_closes(&w) && (wanted >> json_kind(w.token) & 1) != 0)
+            TRY(add_scalar(c, d, w.token));
     }
 out:
     return st;
@@ -272,29 +269,24 @@ struct marking {
     struct buf out, string;
 };
 
-/* Replaces each string by its headline. Recurses at most JSON_DEPTH_MAX deep. */
+/* Replaces each string by its headline. */
 static enum status mark_json(struct marking *m, struct bytes v)
 {
-    struct json_iter it = json_items(v);
     enum status st = ST_OK;
 
-    if (json_kind(v) == JSON_STRING) {
+    for (struct json_walk w = {.rest = v}; json_step(&w);) {
+        struct bytes text;
+
+        json_put_lead(&m->out, &w);
+        if (json_closes(&w) || json_kind(w.token) != JSON_STRING) {
+            buf_put(&m->out, w.token.ptr, w.token.len);
+            continue;
+        }
         buf_reset(&m->string);
         TRY(limit_time(m->context->env, m->context->err));
-        TRY(json_unquote(v, m->context->mem, &v, m->context->err));
-        TRY(headline_put(m->context, v, m->query, &m->options, &m->string));
+        TRY(json_unquote(w.token, m->context->mem, &text, m->context->err));
+        TRY(headline_put(m->context, text, m->query, &m->options, &m->string));
         json_put_string(&m->out, buf_bytes(&m->string));
-    } else if (json_kind(v) < JSON_ARRAY) {
-        buf_put(&m->out, v.ptr, v.len);
-    } else {
-        buf_put_u8(&m->out, it.object ? '{' : '[');
-        for (bool first = true; json_next(&it); first = false) {
-            buf_put(&m->out, ",", !first);
-            buf_put(&m->out, it.key.ptr, it.object ? it.key.len : 0);
-            buf_put(&m->out, ":", it.object);
-            TRY(mark_json(m, it.value));
-        }
-        buf_put_u8(&m->out, it.object ? '}' : ']');
     }
 out:
     return st;

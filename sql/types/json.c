@@ -2,6 +2,7 @@
 #include "sql/types/json.h"
 
 #include <ctype.h>
+#include <endian.h>
 #include <string.h>
 
 #include "base/keycodec.h"
@@ -97,13 +98,17 @@ struct json_iter json_items(struct bytes v)
                               .object = kind == JSON_OBJECT};
 }
 
-static struct bytes next_value(struct bytes *io_rest)
+static struct bytes skip_separators(struct bytes rest)
 {
-    struct bytes rest = *io_rest, v;
-
     while (rest.len > 0 && (is_blank(rest.ptr[0]) || rest.ptr[0] == ',' || rest.ptr[0] == ':'))
         rest = bytes_of(rest.ptr + 1, rest.len - 1);
-    v = bytes_of(rest.ptr, value_len(rest));
+    return rest;
+}
+
+static struct bytes next_value(struct bytes *io_rest)
+{
+    struct bytes rest = skip_separators(*io_rest), v = bytes_of(rest.ptr, value_len(rest));
+
     *io_rest = bytes_of(rest.ptr + v.len, rest.len - v.len);
     return v;
 }
@@ -124,6 +129,62 @@ size_t json_count(struct bytes v)
     while (json_next(&it))
         n++;
     return n;
+}
+
+static bool is_bracket(uint8_t c)
+{
+    return c == '[' || c == ']' || c == '{' || c == '}';
+}
+
+static struct bytes next_token(struct bytes *io_rest)
+{
+    struct bytes rest = skip_separators(*io_rest);
+    size_t len = rest.len > 0 && is_bracket(rest.ptr[0]) ? 1 : value_len(rest);
+
+    *io_rest = bytes_of(rest.ptr + len, rest.len - len);
+    return bytes_of(rest.ptr, len);
+}
+
+bool json_step(struct json_walk *w)
+{
+    size_t at = 0;
+
+    w->key = bytes_of(NULL, 0);
+    w->token = next_token(&w->rest);
+    while (at < w->rest.len && is_blank(w->rest.ptr[at]))
+        at++;
+    if (at < w->rest.len && w->rest.ptr[at] == ':') {
+        w->key = w->token;
+        w->token = next_token(&w->rest);
+    }
+    return w->token.len > 0;
+}
+
+bool json_closes(const struct json_walk *w)
+{
+    return w->token.ptr[0] == ']' || w->token.ptr[0] == '}';
+}
+
+void json_put_lead(struct buf *out, const struct json_walk *w)
+{
+    uint8_t before = out->len > 0 ? out->ptr[out->len - 1] : '[';
+
+    if (before != '[' && before != '{' && !json_closes(w))
+        buf_put_u8(out, ',');
+    if (w->key.len > 0) {
+        buf_put(out, w->key.ptr, w->key.len);
+        buf_put_u8(out, ':');
+    }
+}
+
+void json_put_stripped(struct buf *out, struct bytes v)
+{
+    for (struct json_walk w = {.rest = v}; json_step(&w);) {
+        if (w.key.len > 0 && json_kind(w.token) == JSON_NULL)
+            continue;
+        json_put_lead(out, &w);
+        buf_put(out, w.token.ptr, w.token.len);
+    }
 }
 
 /* Strings. */
@@ -367,7 +428,7 @@ enum status json_contains(const struct func_env *env, struct bytes a, struct byt
 
 /* Order: null, strings, numbers, booleans, arrays, objects; containers by the number of their parts first. */
 
-static void put_order(struct bytes v, struct buf *out);
+static void put_order(struct json_walk *w, struct buf *out);
 
 static void put_text_order(struct bytes quoted, struct buf *out)
 {
@@ -392,19 +453,26 @@ static void put_number_order(struct bytes v, struct buf *out)
     arena_fini(&mem);
 }
 
-static void put_parts_order(struct bytes v, struct buf *out)
+static void put_parts_order(struct json_walk *w, struct buf *out)
 {
-    struct json_iter it = json_items(v);
+    size_t count_at = out->len;
+    uint32_t count = 0;
 
-    while (json_next(&it)) {
-        if (it.object)
-            put_text_order(it.key, out);
-        put_order(it.value, out);
+    put_be(out, 0, sizeof count);
+    buf_put_u8(out, 1);
+    for (; json_step(w) && !json_closes(w); count++) {
+        if (w->key.len > 0)
+            put_text_order(w->key, out);
+        put_order(w, out);
     }
+    count = htobe32(count);
+    memcpy(out->ptr + count_at, &count, sizeof count);
 }
 
-static void put_order(struct bytes v, struct buf *out)
+/* Of the value that begins with the current token. */
+static void put_order(struct json_walk *w, struct buf *out)
 {
+    struct bytes v = w->token;
     enum json_kind kind = json_kind(v);
 
     buf_put_u8(out, (uint8_t)(kind + 1));
@@ -415,19 +483,20 @@ static void put_order(struct bytes v, struct buf *out)
     } else if (kind == JSON_NUMBER) {
         put_number_order(v, out);
     } else if (kind != JSON_NULL) {
-        put_be(out, json_count(v), 4);
-        buf_put_u8(out, 1);
-        put_parts_order(v, out);
+        put_parts_order(w, out);
     }
 }
 
 /* A scalar by itself stands as an array of one, before all other such. */
 void json_order(struct bytes v, struct buf *out)
 {
+    struct json_walk w = {.rest = v};
+
     if (is_scalar(v)) {
         buf_put_u8(out, JSON_ARRAY + 1);
         put_be(out, 1, 4);
         buf_put_u8(out, 0);
     }
-    put_order(v, out);
+    if (json_step(&w))
+        put_order(&w, out);
 }

@@ -45,6 +45,20 @@ struct json_iter json_items(struct bytes v);
 bool json_next(struct json_iter *it);
 size_t json_count(struct bytes v);
 
+/* One pass through a value and all that is inside it. Nested iterators would read every level
+ * again, which costs its depth times its size. Begin with `rest` set to the value. */
+struct json_walk {
+    struct bytes rest;
+    struct bytes token; /* a scalar, or one bracket */
+    struct bytes key;   /* with its quotes, where the token begins a member; otherwise empty */
+};
+bool json_step(struct json_walk *w);
+bool json_closes(const struct json_walk *w); /* json_kind() is for the other tokens */
+/* Appends the comma and the key that the token needs after the compact text in `out`. */
+void json_put_lead(struct buf *out, const struct json_walk *w);
+/* Writes the value to an empty buffer, without blanks and without members that are null. */
+void json_put_stripped(struct buf *out, struct bytes v);
+
 /* What a string in quotes says. 22P05; 22P02 for half a character. */
 enum status json_unquote(struct bytes quoted, struct arena *mem, struct bytes *out,
                          struct err *err) MRD_CHECKED;
