@@ -13,6 +13,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
+#include "sql/catalog/uses.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
@@ -195,21 +196,53 @@ static bool has_row_security(const struct catalog *c)
     return false;
 }
 
-/* Returns why the copy must not belong to the owner that it would get otherwise, or NULL. Through
- * functions, a materialized view may have read any table. */
+/* Returns whether a materialized view's query may reach a table that has or had row-level security.
+ * Through a function it may reach any, and a table that is gone may be any. */
+static bool reads_secured_table(const struct copy *c, const struct catalog *now)
+{
+    const struct catalog *then = c->run->then;
+    struct uses queries = {.lists = true};
+    bool reads = false, reads_any = false;
+
+    uses_add(&queries, c->was->id);
+    for (size_t i = 0; i < queries.n; i++) {
+        const struct refs all =
+            refs_of(then, catalog_object_by_id(then, (uint32_t)queries.rows[i]));
+
+        reads_any |= refs_run_code(then, all);
+        for (size_t k = 0; k < all.n; k++) {
+            const struct object *o = catalog_object_by_id(then, all.items[k].id), *today;
+
+            if (o != NULL && (o->kind == OBJECT_VIEW || object_is_matview(o))) {
+                uses_add(&queries, o->id);
+            } else if (o != NULL && o->table != NULL) {
+                today = c->run->request.same_cluster ? catalog_object_by_id(now, o->id) : NULL;
+                reads |= o->table->row_security || (today != NULL && today->table->row_security);
+                reads_any |= today == NULL;
+            }
+        }
+    }
+    uses_fini(&queries);
+    return reads || (reads_any && (has_row_security(now) || has_row_security(then)));
+}
+
+/* Returns why the copy must not belong to the owner that it would get otherwise, or NULL. */
 static const char *why_unowned(const struct copy *c, const struct catalog *now,
                                const struct object *original)
 {
     const struct restore_run *run = c->run;
 
+    /* A superuser's original has all rows today as well. */
+    if (object_is_matview(c->was) &&
+        (original == NULL || !roles_is_superuser(now, original->owner)) &&
+        reads_secured_table(c, now))
+        return "it may have rows that row-level security hides";
     if (original != NULL)
         return shows_more_to_owner(c, now, original)
                    ? "it has rows or columns that today's owner may never have seen"
                    : NULL;
     if (last_state_of(c).owner != c->was->owner)
         return "the original had another owner when it was dropped";
-    if (object_is_matview(c->was) && (has_row_security(now) || has_row_security(run->then)))
-        return "it may have rows that row-level security hides";
     if (run->request.same_cluster && roles_by_id(run->then, c->was->owner) != NULL &&
         roles_by_id(now, c->was->owner) == NULL)
         return "its owner was dropped";
