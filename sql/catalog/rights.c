@@ -177,13 +177,25 @@ bool rights_policies_apply(const struct func_env *env, const struct func_user *u
 
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t)
 {
+    return rights_error_shows_key(env, t, NULL, 0);
+}
+
+bool rights_error_shows_key(const struct func_env *env, const struct table *t,
+                            const uint16_t *columns, size_t n)
+{
     const struct func_user *user = env->user;
+    bool may = n > 0;
 
     while (user != NULL && user->on_behalf != NULL)
         user = user->on_behalf;
     /* A job has no session, and its errors are shown to the table's owner alone. */
-    return env->catalog == NULL || (rights_user_may(env, user, t->id, NULL, "SELECT") &&
-                                    !rights_policies_apply(env, user, t->id));
+    if (env->catalog == NULL)
+        return true;
+    for (size_t i = 0; may && i < n; i++)
+        may = !t->columns[columns[i]].hidden &&
+              rights_user_may(env, user, t->id, t->columns[columns[i]].name, "SELECT");
+    return (may || rights_user_may(env, user, t->id, NULL, "SELECT")) &&
+           !rights_policies_apply(env, user, t->id);
 }
 
 const struct default_kind *rights_default_kind(size_t i)

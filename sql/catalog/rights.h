@@ -47,6 +47,9 @@ bool rights_policies_apply(const struct func_env *env, const struct func_user *u
                            uint32_t table);
 /* May an error show values of the table's rows? It goes to whose statement it is, also while an owner acts. */
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t);
+/* The same for the columns at these positions, for which column privileges are enough. */
+bool rights_error_shows_key(const struct func_env *env, const struct table *t,
+                            const uint16_t *columns, size_t n);
 
 /* A kind of object that ALTER DEFAULT PRIVILEGES can name. */
 struct default_kind {

@@ -353,7 +353,7 @@ static __attribute__((noinline)) enum status orphan(const struct foreign *f, con
         return ST_REJECT;
     if (e->mixed)
         return err_detail(err, "MATCH FULL does not allow mixing of null and nonnull key values.");
-    if (!rights_error_shows_rows(f->e.env, l->child))
+    if (!rights_error_shows_key(f->e.env, l->child, l->columns, l->foreign->n))
         return ST_REJECT;
     shown_key(key, sizeof key, f->e.env, l->child, l->columns, e->values, l->foreign->n);
     return err_detail(err, "Key %s is not present in table \"%s\".", key, l->named->parent->name);

@@ -56,7 +56,8 @@ still_referenced(const struct foreign *f, const struct event *e, struct err *err
         l->parent->name, l->constraint->name, l->child->name);
     (void)err_table(err, l->child->schema_name, l->child->name, NULL, l->constraint->name);
     shown_key(key, sizeof key, f->e.env, l->parent, l->parent_columns, e->values, l->foreign->n);
-    return err != NULL && rights_error_shows_rows(f->e.env, l->parent)
+    return err != NULL &&
+                   rights_error_shows_key(f->e.env, l->parent, l->parent_columns, l->foreign->n)
                ? err_detail(err, "Key %s is still referenced from table \"%s\".", key,
                             l->child->name)
                : ST_REJECT;

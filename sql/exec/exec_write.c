@@ -32,15 +32,17 @@ __attribute__((noinline)) enum status write_show_key(const struct write_env *w,
                                                      struct err *err)
 {
     char names[SHOWN_KEY_MAX] = "", values[SHOWN_KEY_MAX] = "";
+    uint16_t columns[CATALOG_KEY_PARTS_MAX];
 
     for (size_t i = 0; i < ix->n_parts; i++) {
+        columns[i] = ix->parts[i].column;
         shown_text(names, sizeof names, i > 0 ? ", " : "");
         shown_text(names, sizeof names, w->table->columns[ix->parts[i].column].name);
         shown_text(values, sizeof values, i > 0 ? ", " : "");
         shown_datum(values, sizeof values, w->env, &row[ix->parts[i].column], SIZE_MAX);
     }
     (void)err_table(err, w->table->schema_name, w->table->name, NULL, ix->name);
-    return err != NULL && rights_error_shows_rows(w->env, w->table)
+    return err != NULL && rights_error_shows_key(w->env, w->table, columns, ix->n_parts)
                ? err_detail(err, "Key (%s)=(%s) %s.", names, values, verdict)
                : ST_REJECT;
 }

@@ -1,0 +1,28 @@
+-- An error shows a key to a role that may read its columns, even if it may not read the table.
+CREATE ROLE kd_role;
+CREATE TABLE kd_parent (k text PRIMARY KEY, secret int UNIQUE, n int, UNIQUE (k, n));
+CREATE TABLE kd_child (k text REFERENCES kd_parent, secret int REFERENCES kd_parent (secret));
+CREATE TABLE kd_sum (a int, b int);
+CREATE UNIQUE INDEX ON kd_sum ((a + 1));
+INSERT INTO kd_parent VALUES ('a', 1, 1);
+INSERT INTO kd_child VALUES ('a', NULL);
+INSERT INTO kd_sum VALUES (1);
+GRANT INSERT, DELETE, SELECT (k) ON kd_parent, kd_child TO kd_role;
+GRANT INSERT, SELECT (a) ON kd_sum TO kd_role;
+CREATE FUNCTION kd_shows(statement text) RETURNS text LANGUAGE plpgsql AS $$ DECLARE d text; BEGIN EXECUTE statement; EXCEPTION WHEN integrity_constraint_violation THEN GET STACKED DIAGNOSTICS d = PG_EXCEPTION_DETAIL; RETURN substring(d FROM '\(.*\)'); END $$;
+SET ROLE kd_role;
+SELECT kd_shows('INSERT INTO kd_parent VALUES (''a'', 2)');
+SELECT kd_shows('INSERT INTO kd_parent VALUES (''b'', 1)');
+SELECT kd_shows('INSERT INTO kd_child VALUES (''x'')');
+SELECT kd_shows('INSERT INTO kd_child VALUES (NULL, 9)');
+SELECT kd_shows('DELETE FROM kd_parent');
+SELECT kd_shows('INSERT INTO kd_sum VALUES (1)');
+RESET ROLE;
+ALTER TABLE kd_parent ENABLE ROW LEVEL SECURITY;
+CREATE POLICY kd_all ON kd_parent USING (true);
+SET ROLE kd_role;
+SELECT kd_shows('INSERT INTO kd_parent VALUES (''a'', 2)');
+RESET ROLE;
+DROP TABLE kd_child, kd_parent, kd_sum;
+DROP FUNCTION kd_shows;
+DROP ROLE kd_role;
