@@ -56,8 +56,26 @@ proc harness::random_text {length} {
              FROM generate_series(0, $length / 88))"
 }
 
+# The driver gives a node 3 s to answer, so that it can move on to the next one. A test that names
+# a single node does not mean to time its login, which waits while a new store adopts the cluster's
+# version. This traces mrd::connect; reconnections and lists of nodes keep the default.
+proc harness::wait_for_single_node {command args} {
+    variable is_waiting
+    if {[lindex $args end] eq "leave" && $is_waiting} {
+        unset ::env(PGCONNECT_TIMEOUT)
+    }
+    set is_waiting [expr {[lindex $args end] eq "enter" && ![string match *,* $command] &&
+                          ![info exists ::env(PGCONNECT_TIMEOUT)]}]
+    if {$is_waiting} {
+        set ::env(PGCONNECT_TIMEOUT) 30
+    }
+}
+
 proc harness::main {argv} {
     variable counts
+    if {![catch {package require mrd}]} {
+        trace add execution ::mrd::connect {enter leave} ::harness::wait_for_single_node
+    }
     set ::argv [lassign $argv file]
     ::tcltest::configure -verbose {body error skip} {*}$::argv -singleproc 1
     set broken [catch {uplevel #0 [list source $file]} message options]
