@@ -33,8 +33,8 @@ uint32_t pace_after_commit(uint32_t n_rows, size_t n_bytes, int64_t took_ns, int
 {
     if (is_bound_by_distance(took_ns, rtt_ns))
         return pace_over_distance(n_rows, n_bytes, rtt_ns);
-    if (n_rows < PACE_ROWS_USUAL)
-        return n_rows + 1;
+    if (n_rows < PACE_ROWS_USUAL) /* it has shrunk for a conflict, which is now behind it */
+        return 2 * n_rows < PACE_ROWS_USUAL ? 2 * n_rows : PACE_ROWS_USUAL;
     if (took_ns < QUICK_MS * (int64_t)NS_PER_MS && n_bytes < SMALL_BYTES)
         return n_rows + STEP_ROWS < PACE_ROWS_MAX ? n_rows + STEP_ROWS : PACE_ROWS_MAX;
     return n_rows - n_rows / 8 > PACE_ROWS_USUAL ? n_rows - n_rows / 8 : PACE_ROWS_USUAL;

@@ -29,7 +29,9 @@ static void chunks_grow_only_while_they_are_quick_and_small(void **state)
     assert_int_equal(settle(1, 100, 50), PACE_ROWS_USUAL);
     assert_int_equal(settle(PACE_ROWS_MAX, 100, 50), PACE_ROWS_USUAL);
     assert_int_equal(settle(PACE_ROWS_MAX, 2000, 2), PACE_ROWS_USUAL);
-    assert_int_equal(pace_after_commit(4, 400, 0, 0), 5); /* after conflicts it recovers slowly */
+    /* After a conflict it regains the usual size in a few commits, and does not overshoot. */
+    assert_int_equal(pace_after_commit(4, 400, 50 * NS_PER_MS, 0), 8);
+    assert_int_equal(pace_after_commit(128, 400, 0, 0), PACE_ROWS_USUAL);
 }
 
 static void chunks_grow_while_round_trips_take_their_time(void **state)
