@@ -1,8 +1,9 @@
 # rolling.tcl - three nodes under load go from the previous release to this build, and the upgrade
 # is finalized. Each restart follows the steps of the manual. `$is_long` adds a rollback and
-# further restarts. Environment: MRD_OLD_BIN (see build-release).
+# further restarts, and optimizes the release as its users do, because their pauses are judged.
+# Environment: MRD_OLD_BIN (see build-release).
 source [file dirname [info script]]/../harness/upgrade.tcl
-set old [upgrade::build_of]
+set old [upgrade::build_of {*}[expr {$is_long ? "--optimized" : ""}]]
 set load_client [file dirname [info script]]/load_client.tcl
 set longest_pause 0
 
