@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/rights.h"
+#include "sql/changes/watch/subscriber.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/session/called_routines.h"
@@ -94,7 +95,8 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
                                     .feed = s->feed,
                                     .batch = s->batch,
                                     .snapshot = txn_snapshot_ts(s->txn),
-                                    .stmt_us = s->env.stmt_us};
+                                    .stmt_us = s->env.stmt_us,
+                                    .watch_mark = subscriber_mark(s->subscriber)};
     routine_mark_attempt(s);
     s->routines.frame = frame;
     s->pool.running = NULL;
@@ -120,6 +122,9 @@ void routine_leave(struct session *s, enum status st)
     free(frame->overrides);
     if (frame->changed_role)
         routine_resume_role(s, frame);
+    /* The error may be the routine's refusal to lend its privileges to this caller. */
+    if (frame->changed_role && st != ST_OK)
+        subscriber_unwatch_since(s->subscriber, frame->watch_mark);
     s->batch = frame->batch;
     s->batch.kept = kept;
     s->feed = frame->feed;

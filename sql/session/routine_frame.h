@@ -23,6 +23,7 @@ struct routine_frame {
     struct batch batch;
     tstamp snapshot;
     int64_t stmt_us;
+    uint64_t watch_mark;
     bool changed_role;
     uint32_t definer;
     const struct func_user *user;

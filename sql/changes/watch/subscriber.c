@@ -157,6 +157,7 @@ enum status subscriber_watch(struct subscriber *s, const struct watch_options *o
     if (o->after > s->newest_token)
         s->newest_token = o->after;
     w = add_watcher_locked(s, o);
+    w->number = s->n_started++;
     keytree_insert(&s->watches, &w->by_name);
     outbox_discard(s->o.outbox, is_of_watch_or_heartbeat, w);
 out:
@@ -178,6 +179,26 @@ void subscriber_unwatch(struct subscriber *s, const char *name)
         unwatch_locked(s, w);
     }
     pthread_mutex_unlock(&s->hub->mu);
+}
+
+uint64_t subscriber_mark(const struct subscriber *s)
+{
+    return s != NULL ? s->n_started : 0;
+}
+
+void subscriber_unwatch_since(struct subscriber *s, uint64_t mark)
+{
+    struct keynode *next;
+
+    if (subscriber_mark(s) <= mark)
+        return;
+    for (next = keytree_at_least(&s->watches, bytes_str("")); next != NULL;) {
+        const struct watcher *w = watcher_of(next);
+
+        next = keytree_after(&s->watches, next->key, next->rank);
+        if (w->number >= mark)
+            subscriber_unwatch(s, w->name);
+    }
 }
 
 /* Channels. */

@@ -59,6 +59,10 @@ enum status subscriber_watch(struct subscriber *s, const struct watch_options *o
                              struct err *err) MRD_CHECKED;
 /* Ends a watch, or all of them if `name` is NULL, and discards its queued messages. */
 void subscriber_unwatch(struct subscriber *s, const char *name);
+/* Returns a mark, with which subscriber_unwatch_since() ends the watches that are started later.
+ * Both take NULL, for a session that has no subscriber yet. */
+uint64_t subscriber_mark(const struct subscriber *s);
+void subscriber_unwatch_since(struct subscriber *s, uint64_t mark);
 
 /*
  * Channels change in two steps. Before a commit, subscriber_listen() starts to collect for each

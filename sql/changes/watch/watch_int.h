@@ -33,6 +33,7 @@ struct watcher {
     struct watch_audit audit;
 
     struct keynode by_name; /* the session's */
+    uint64_t number;        /* the session's: how many watches it had started before */
     bool removed;           /* guarded by hub.mu: the session has ended it */
     bool failed;            /* guarded by hub.mu: the hub has ended it */
 
@@ -72,6 +73,7 @@ struct subscriber {
 
     /* The session's. */
     struct keytree watches;
+    uint64_t n_started;
     size_t watch_bytes;
     struct memory_charge charge; /* for watch_bytes */
     struct watcher *listener;    /* NULL without channels */
