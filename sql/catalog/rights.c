@@ -190,7 +190,7 @@ bool rights_error_shows_key(const struct func_env *env, const struct table *t,
         user = user->on_behalf;
     /* A job has no session, and its errors are shown to the table's owner alone. */
     if (env->catalog == NULL)
-        return true;
+        return !t->row_security || !t->force_row_security || user == NULL || user->superuser;
     for (size_t i = 0; may && i < n; i++)
         may = !t->columns[columns[i]].hidden &&
               rights_user_may(env, user, t->id, t->columns[columns[i]].name, "SELECT");

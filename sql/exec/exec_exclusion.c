@@ -343,13 +343,16 @@ static __attribute__((noinline)) enum status violation(const struct search *s,
     const struct table *t = s->w->table;
     const bool builds = cause == EXCLUSION_BUILD;
     char first[SHOWN_KEY_MAX] = "", second[SHOWN_KEY_MAX] = "";
+    uint16_t columns[CATALOG_KEY_PARTS_MAX];
 
     if (err == NULL)
         return ST_REJECT;
+    for (size_t i = 0; i < s->ix->n_parts; i++)
+        columns[i] = s->ix->parts[i].column;
     (void)err_set(err, ST_REJECT, SQLSTATE_EXCLUSION_VIOLATION, "%s exclusion constraint \"%s\"",
                   builds ? "could not create" : "conflicting key value violates", s->ix->name);
     (void)err_table(err, t->schema_name, t->name, NULL, s->ix->name);
-    if (!rights_error_shows_rows(s->w->env, t))
+    if (!rights_error_shows_key(s->w->env, t, columns, s->ix->n_parts))
         return err_detail(err,
                           builds ? "Key conflicts exist." : "Key conflicts with existing key.");
     show_key(s, s->first, first);
