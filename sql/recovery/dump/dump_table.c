@@ -501,12 +501,35 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     buf_fini(&sql);
 }
 
+/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
+ * attached indexes come first, in the order in which the parent's are printed. */
+static size_t order_indexes(const struct dumper *d, const struct table *t,
+                            const struct index *out[CATALOG_INDEXES_MAX])
+{
+    const struct table *parent = dump_is_attached(d, t) ? partition_parent(d->catalog, t) : NULL;
+    size_t n_above = parent != NULL ? order_indexes(d, parent, out) : 0, n = 0;
+    uint64_t taken = table_has_row_id(t);
+
+    for (size_t i = 0; i < n_above + t->n_indexes; i++) {
+        const struct index *ix =
+            i < n_above ? partition_index(t, out[i]) : &t->indexes[i - n_above];
+
+        if (ix == NULL || (taken >> (ix - t->indexes) & 1) != 0)
+            continue;
+        taken |= UINT64_C(1) << (ix - t->indexes);
+        out[n++] = ix;
+    }
+    return n;
+}
+
 static void put_indexes(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
+    const struct index *ordered[CATALOG_INDEXES_MAX];
+    size_t n = order_indexes(d, t, ordered);
 
-    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
-        const struct index *ix = &t->indexes[i];
+    for (size_t i = 0; i < n; i++) {
+        const struct index *ix = ordered[i];
         const char *text = dump_comment(d, t->id, arena_printf(d->mem, COMMENT_OF_INDEX, ix->id));
 
         if (!is_finished(d, t, ix))
