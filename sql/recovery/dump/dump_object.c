@@ -134,8 +134,14 @@ static const char *without_replace(const char *definition, struct arena *mem)
 
 static void create_function(const struct dumper *d, const struct object *o)
 {
+    struct arena mem; /* a body may have megabytes, and a script is kept whole */
+    struct pg_text_source text = d->text;
+
+    arena_init(&mem, 0);
+    text.mem = &mem;
     dump_emit(d, DUMP_DEFINITION, "%s",
-              without_replace(pg_function_text(&d->text, FACT_FUNCTION, pg_oid(o->id)), d->mem));
+              without_replace(pg_function_text(&text, FACT_FUNCTION, pg_oid(o->id)), &mem));
+    arena_fini(&mem);
 }
 
 /* A string body may call its own function, and then has the right result type whatever that is. */
