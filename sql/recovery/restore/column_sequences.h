@@ -12,10 +12,10 @@
 const struct object *sequence_of_default(const struct catalog *c, const struct table *t, size_t at);
 /* Returns that, or else the one that the column owns, which a trigger or clients may use. */
 const struct object *sequence_of_column(const struct catalog *c, const struct table *t, size_t at);
-/* Returns one that a function of the default names, or NULL. In a body that is a string, it finds
- * only nextval() of a literal. */
-const struct object *sequence_below_default(const struct catalog *c, const struct table *t,
-                                            size_t at);
+/* Returns one that the default names as text or through its functions, or whose value a trigger
+ * assigns to the column; or NULL. In a body that is a string, it finds only nextval() of a
+ * literal. */
+const struct object *sequence_in_code(const struct catalog *c, const struct table *t, size_t at);
 bool default_names_sequence(const struct catalog *c, const struct table *t, size_t at,
                             const struct object *sequence);
 

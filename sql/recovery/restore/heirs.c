@@ -32,7 +32,7 @@ struct feeding *feedings_of(const struct restore_spec *r, const struct catalog *
             struct feeding *f;
 
             if (is_indirect)
-                sequence = sequence_below_default(then, t, i);
+                sequence = sequence_in_code(then, t, i);
             f = sequence != NULL ? &all[sequence - then->objects] : NULL;
             if (f == NULL || (f->n_columns > 0 && t->partition_of != 0))
                 continue; /* partitions are many, and share their defaults */
@@ -148,8 +148,7 @@ static void add_heir_of_column(struct finding *f, struct fed_column was, const s
 {
     const struct catalog *all = f->s->later, *c = view_of(f->s, catalog_home(all, table));
     const struct object *same = catalog_object_by_id(c, table->id);
-    const struct object *below =
-        was.is_indirect ? sequence_below_default(c, same->table, at) : NULL;
+    const struct object *below = was.is_indirect ? sequence_in_code(c, same->table, at) : NULL;
     const struct object *o = below != NULL ? below : sequence_of_column(c, same->table, at);
 
     if (o != NULL && !add_heir(f, catalog_object_by_id(all, o->id)))
