@@ -336,18 +336,20 @@ static enum status find_schema(struct planning *p, const char *name, struct err 
 static void add_dependent_objects(struct planning *p)
 {
     struct restore_spec *r = &p->request;
-    size_t n_tables;
+    size_t n_before;
 
-    do { /* a table brings its partitions, which may have dependents of their own */
+    /* A table brings its partitions, which may have dependents of their own. An object may have
+     * been refused only for the namesake of one that has been added since. */
+    do {
         const struct dependents all = restore_find_dependents(r, p->then, p->now, &p->mem);
 
+        n_before = r->n_tables + r->n_objects;
         for (size_t i = 0; i < all.n; i++) {
             if (all.items[i].kind == DEPENDENT_OBJECT)
                 restore_spec_add(r, all.items[i].object);
         }
-        n_tables = r->n_tables;
         restore_spec_add_partitions(r, p->then);
-    } while (r->n_tables > n_tables);
+    } while (r->n_tables + r->n_objects > n_before);
 }
 
 static enum status find_tables(struct planning *p, struct err *err)

@@ -14,6 +14,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/sysviews/pg_partition.h"
@@ -124,10 +125,23 @@ static const char *why_no_place(const struct search *s, const struct object *o)
     return NULL;
 }
 
+/* RT10 would refuse the whole restore for it. */
+static bool uses_third_roles_object(const struct search *s, const struct object *o)
+{
+    const struct dump_options then = {.catalog = s->then, .mem = s->mem};
+    const struct restore_check c = {.request = s->r, .then = &then, .now = s->now};
+    struct err why;
+
+    return check_trust(&c, o, &why) != ST_OK &&
+           strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0;
+}
+
 static const char *why_not_added(const struct search *s, const struct dependent *d)
 {
     if (d->kind == DEPENDENT_OBJECT && why_no_place(s, d->object) != NULL)
         return why_no_place(s, d->object);
+    if (d->kind == DEPENDENT_OBJECT && uses_third_roles_object(s, d->object))
+        return "another role has created an object that it would use";
     if (is_impostor(s, d))
         return "another role's object has that name";
     if (has_changed_hands(s, d))
