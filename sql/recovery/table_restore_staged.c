@@ -39,10 +39,11 @@ static enum status follow_original(struct restore_run *run, const struct object 
     catalog_unref(all);
     if (!exists)
         return ST_OK;
-    st = sequence_get(run->session->txn, was->id, TXN_LOCK_SHARED, &now, err);
+    st = restore_sequence_today(run->db->opts.space, was->id, job_task_stop_flag(run->task), &now,
+                                err);
     if (st == ST_OK && now.last >= s->min && now.last <= s->max && sequence_is_ahead(s, &now, io))
         *io = now;
-    return st;
+    return st == ST_NOTFOUND ? ST_OK : st; /* it has just been dropped */
 }
 
 static enum status set_position(struct restore_run *run, void *arg, struct err *err)

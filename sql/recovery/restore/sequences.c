@@ -34,19 +34,27 @@ out:
     return st;
 }
 
+enum status restore_sequence_today(struct txn_space *space, uint32_t id, const bool *cancel,
+                                   struct sequence_state *out, struct err *err)
+{
+    struct txn *t = NULL;
+    enum status st;
+
+    TRY(txn_begin(space, &(struct txn_options){.mode = TXN_READ_ONLY, .cancel = cancel}, &t, err));
+    st = sequence_get(t, id, TXN_LOCK_NONE, out, err);
+out:
+    txn_free(t);
+    return st;
+}
+
 bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
                                 const struct sequence_state *position)
 {
     struct sequence_state state;
-    struct txn *t = NULL;
     struct err why;
-    bool is_behind =
-        txn_begin(space, &(struct txn_options){.mode = TXN_READ_ONLY}, &t, &why) == ST_OK &&
-        sequence_get(t, today->id, TXN_LOCK_NONE, &state, &why) == ST_OK &&
-        sequence_is_ahead(today->sequence, position, &state);
 
-    txn_free(t);
-    return is_behind;
+    return restore_sequence_today(space, today->id, NULL, &state, &why) == ST_OK &&
+           sequence_is_ahead(today->sequence, position, &state);
 }
 
 static void advance_to_value(const struct sequence *s, int64_t value, struct sequence_state *io)

@@ -24,6 +24,10 @@ enum status restore_sequence_pass_column(struct restore_source *s, const struct 
                                          size_t column, const struct sequence *sequence,
                                          struct sequence_state *io, struct err *err) MRD_CHECKED;
 
+/* Reads the committed position of a sequence of this cluster. It takes no lock, so its owner's open
+ * transaction cannot hold a restore up. */
+enum status restore_sequence_today(struct txn_space *space, uint32_t id, const bool *cancel,
+                                   struct sequence_state *out, struct err *err) MRD_CHECKED;
 /* Is a sequence of this cluster behind the position? False if it cannot be read. */
 bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
                                 const struct sequence_state *position);
