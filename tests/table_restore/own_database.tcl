@@ -15,3 +15,9 @@ proc in {args} {
 proc state {statement} {
     return [string range [refusal $statement $::database] 7 11]
 }
+
+# What a statement warns of, up to the first comma or colon.
+proc warned {args} {
+    set pattern {WARNING:  01000: ([^,:\n]*)}
+    return [lsort [lmap {line what} [regexp -all -inline $pattern [in {*}$args]] {set what}]]
+}
