@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/fault.h"
 #include "base/neighbours.h"
 #include "base/rng.h"
 #include "base/rpc_types.h"
@@ -283,7 +284,8 @@ int64_t health_round(struct health *h)
         h->alert_mono = mono + pause;
     note_nap(h, late, work());
     if (mono >= h->step_mono) {
-        step(h, mono);
+        if (!FAULT(h->o.faults, "health.blind"))
+            step(h, mono);
         for (size_t i = 1; i < WINDOWS; i++)
             h->windows[i - 1] = h->windows[i];
         begin_window(h, &h->windows[WINDOWS - 1], mono);

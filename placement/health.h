@@ -21,6 +21,7 @@ struct health_options {
     node_id node;
     struct logger *log;
     struct metrics *metrics;
+    struct faults *faults; /* "health.blind" skips the measurements; may be NULL */
 };
 struct health *health_new(const struct health_options *opts); /* before rpc_start */
 int64_t health_round(struct health *h); /* returns how long to pause until the next, in ns */

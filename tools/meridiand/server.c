@@ -356,8 +356,12 @@ static void open_keepers(struct server *sv, const struct options *o, struct logg
                                       .node = o->node,
                                       .log = log,
                                       .metrics = sv->metrics};
-    struct health_options health = {
-        .store = sv->store, .rpc = sv->rpc, .node = o->node, .log = log, .metrics = sv->metrics};
+    struct health_options health = {.store = sv->store,
+                                    .rpc = sv->rpc,
+                                    .node = o->node,
+                                    .log = log,
+                                    .metrics = sv->metrics,
+                                    .faults = sv->faults};
 
     sv->splits = splits_new(&splits);
     sv->leaders = leaders_new(&leaders);
