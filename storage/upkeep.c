@@ -193,15 +193,16 @@ static bool anything_new(struct upkeep *u)
     return is;
 }
 
-/* E9. Follows a periodic checkpoint, so an idle store never gets here. */
+/* E9. Follows a periodic checkpoint, so an idle store never gets here. Pages move into the free half
+ * of their own file, so this needs no space, and it is how a node regains a reserve that it used. */
 static void compact_files(struct upkeep *u)
 {
     bool more = false;
     enum status st;
     struct err err;
 
-    if (store_read_only(u->store) || !store_has_reserve(u->store))
-        return; /* moving pages takes space first */
+    if (!store_has_reserve(u->store))
+        return;
     pthread_mutex_lock(&u->checkpoint_mu);
     st = compactor_run(&u->compactor, u->store->engine, u->store->o.log, &more, &err);
     pthread_mutex_unlock(&u->checkpoint_mu);
