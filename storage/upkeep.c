@@ -193,8 +193,7 @@ static bool anything_new(struct upkeep *u)
     return is;
 }
 
-/* E9. Follows a periodic checkpoint, so an idle store never gets here. Pages move into the free half
- * of their own file, so this needs no space, and it is how a node regains a reserve that it used. */
+/* E9. Follows a periodic checkpoint, so an idle store never gets here. */
 static void compact_files(struct upkeep *u)
 {
     bool more = false;
@@ -202,7 +201,7 @@ static void compact_files(struct upkeep *u)
     struct err err;
 
     if (!store_has_reserve(u->store))
-        return;
+        return; /* a low disk is no obstacle, because pages move within their file */
     pthread_mutex_lock(&u->checkpoint_mu);
     st = compactor_run(&u->compactor, u->store->engine, u->store->o.log, &more, &err);
     pthread_mutex_unlock(&u->checkpoint_mu);

@@ -356,12 +356,7 @@ static void open_keepers(struct server *sv, const struct options *o, struct logg
                                       .node = o->node,
                                       .log = log,
                                       .metrics = sv->metrics};
-    struct health_options health = {.store = sv->store,
-                                    .rpc = sv->rpc,
-                                    .node = o->node,
-                                    .log = log,
-                                    .metrics = sv->metrics,
-                                    .faults = sv->faults};
+    struct health_options health = {sv->store, sv->rpc, o->node, log, sv->metrics, sv->faults};
 
     sv->splits = splits_new(&splits);
     sv->leaders = leaders_new(&leaders);
