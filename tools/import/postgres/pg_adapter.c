@@ -11,6 +11,7 @@
 #include "tools/import/error.h"
 #include "tools/import/follow/guard.h"
 #include "tools/import/postgres/pg_dump.h"
+#include "tools/import/postgres/pg_fence.h"
 #include "tools/import/postgres/pg_replay.h"
 #include "tools/import/postgres/pg_schema.h"
 #include "tools/import/postgres/pg_server.h"
@@ -273,6 +274,7 @@ static enum status prepare_revert(struct shard *s, struct err *err)
     for (size_t i = 0; i < names.n; i++)
         TRY(return_sequence(s, names.items[i][0], err));
     TRY(pg_server_create_slot(s, err));
+    TRY(pg_fence_remove(s, err));
 out:
     return st;
 }
@@ -290,12 +292,12 @@ static enum status open_reverse(struct shard *s, struct arena *mem, const char *
     TRY(st);
     TRY(pg_client_run(c, err, "SET default_transaction_read_only = off"));
     *out_table = arena_printf(mem, "%s." REVERSE_POSITION_TABLE, s->slot);
-    /* The lock keeps --reverse and --revert from creating them at the same time. */
-    TRY(pg_client_run(c, err,
-                      "SELECT pg_advisory_xact_lock(hashtextextended('%s', 0));"
-                      "CREATE SCHEMA IF NOT EXISTS %s; CREATE TABLE IF NOT EXISTS %s"
-                      " (cutover bigint PRIMARY KEY, applied bigint NOT NULL)",
-                      s->slot, s->slot, *out_table));
+    TRY(pg_fence_create_object(s,
+                               arena_printf(mem,
+                                            "CREATE TABLE IF NOT EXISTS %s (cutover bigint"
+                                            " PRIMARY KEY, applied bigint NOT NULL)",
+                                            *out_table),
+                               err));
 out:
     return st;
 }

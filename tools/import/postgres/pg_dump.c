@@ -70,7 +70,8 @@ static void add_statement(struct dump *out, const char *sql, struct arena *mem)
     static const char create_table[] = "CREATE TABLE ";
 
     if (split_begins_with(sql, "set") ||
-        bytes_starts(bytes_str(sql), bytes_str("SELECT pg_catalog.set_config(")))
+        bytes_starts(bytes_str(sql), bytes_str("SELECT pg_catalog.set_config(")) ||
+        bytes_starts(bytes_str(sql), bytes_str("CREATE TRIGGER " SLOT_PREFIX)))
         return;
     if (bytes_starts(bytes_str(sql), bytes_str(create_table)) &&
         strncmp(find_outside(sql + strlen(create_table), " "), " (", 2) == 0)

@@ -24,6 +24,7 @@ enum { SUMMARY_BYTES_MAX = 200, SHOWN_MAX = 20, INSERT_BYTES = 1 << 16 };
     "  AND attrelid IN (SELECT oid FROM c)"                                                        \
     " UNION ALL SELECT oid, xmin FROM pg_attrdef WHERE adrelid IN (SELECT oid FROM c)"             \
     " UNION ALL SELECT oid, xmin FROM pg_trigger WHERE tgrelid IN (SELECT oid FROM c)"             \
+    "  AND tgname !~ '^" SLOT_PREFIX "'"                                                           \
     " UNION ALL SELECT oid, xmin FROM pg_rewrite WHERE ev_class IN (SELECT oid FROM c)"            \
     " UNION ALL SELECT seqrelid, xmin FROM pg_sequence WHERE seqrelid IN (SELECT oid FROM c)"      \
     " UNION ALL SELECT oid, xmin FROM pg_constraint WHERE connamespace IN (SELECT oid FROM n)"     \

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/import/error.h"
+#include "tools/import/postgres/pg_fence.h"
 #include "tools/import/text.h"
 
 enum { POLL_MS = 10, TICK_MS = 1000, REPORT_AFTER_S = 3, SLOT_WAIT_S = 5 };
@@ -198,6 +199,8 @@ enum status pg_server_clean_up(struct shard *s, struct err *err)
     enum status st = pg_server_drop_slot(s, err);
 
     if (st == ST_OK)
+        st = pg_fence_remove(s, err);
+    if (st == ST_OK)
         st = pg_client_run(s->postgres->client, err,
                            "BEGIN READ WRITE; DROP PUBLICATION IF EXISTS %s;"
                            "DROP SCHEMA IF EXISTS %s CASCADE; COMMIT",
@@ -205,7 +208,7 @@ enum status pg_server_clean_up(struct shard *s, struct err *err)
     if (st != ST_OK)
         (void)err_hint(err,
                        "At the source, drop the replication slot, the publication and the "
-                       "schema named %s.",
+                       "schema named %s, the last with CASCADE.",
                        s->slot);
     return st;
 }
@@ -398,6 +401,7 @@ static enum status drain(struct shard *s, struct err *err)
     free(p->transactions);
     p->transactions = xstrdup(rows.items[0][0]);
     if (strcmp(rows.items[0][1], "0") == 0) {
+        TRY(pg_fence_add(s, err));
         TRY(pg_client_query(p->client, &p->mem, &rows, err, "SELECT pg_current_wal_insert_lsn()"));
         TRY(position_parse(&end, rows.items[0][0], err));
         p->final_lsn = end.lsn;
@@ -411,8 +415,9 @@ out:
 }
 
 /* The log also grows without the application. So the position of a read-only source is the end of
- * its log when the last transaction that could write had ended. Those are listed one call after the
- * setting is seen, which gives the server time to signal it to all sessions. */
+ * its log when the last transaction that could write had ended and the fence was complete. Those
+ * are listed one call after the setting is seen, which gives the server time to signal it to all
+ * sessions. */
 enum status pg_server_position(struct shard *s, struct position *out, bool *out_is_read_only,
                                struct err *err)
 {
