@@ -9,27 +9,31 @@
 #include "sql/types/text_rules.h"
 #include "sql/types/type_ops.h"
 
-static float similarity_of(const struct datum *args, struct arena *mem)
-{
-    return trigrams_similarity(trigrams_of_text(args[0].s, mem), trigrams_of_text(args[1].s, mem));
-}
-
 static enum status similarity(FUNC_ARGS)
 {
+    float found = 0;
+    enum status st = trigrams_similarity(env, args[0].s, args[1].s, mem, &found, err);
+
     FUNC_UNUSED;
-    return func_put_real(similarity_of(args, mem), out);
+    return st != ST_OK ? st : func_put_real(found, out);
 }
 
 static enum status distance(FUNC_ARGS)
 {
+    float found = 0;
+    enum status st = trigrams_similarity(env, args[0].s, args[1].s, mem, &found, err);
+
     FUNC_UNUSED;
-    return func_put_real(1 - similarity_of(args, mem), out);
+    return st != ST_OK ? st : func_put_real(1 - found, out);
 }
 
 static enum status is_similar(FUNC_ARGS)
 {
+    float found = 0;
+    enum status st = trigrams_similarity(env, args[0].s, args[1].s, mem, &found, err);
+
     FUNC_UNUSED;
-    return func_put_truth(similarity_of(args, mem) >= func_search_settings(env).similarity, out);
+    return st != ST_OK ? st : func_put_truth(found >= func_search_settings(env).similarity, out);
 }
 
 static enum status show_limit(FUNC_ARGS)
@@ -80,12 +84,14 @@ static void put_short_trigrams(struct trigrams t, struct arena *mem, struct buf 
 
 static enum status show_trgm(FUNC_ARGS)
 {
-    struct trigrams t = trigrams_of_text(args[0].s, mem);
+    struct trigrams t;
     struct array_shape shape;
     struct buf items = {0};
     uint8_t room[TRIGRAM_BYTES_MAX];
 
     FUNC_UNUSED;
+    if (trigrams_within_limits(env, args[0].s, mem, &t, err) != ST_OK)
+        return ST_REJECT;
     if (text_rules_are_dissected()) {
         put_short_trigrams(t, mem, &items, &t.n);
     } else {
