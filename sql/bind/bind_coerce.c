@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "sql/bind/bind_inputs.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/body_names.h"
 #include "sql/bind/collated.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/named.h"
@@ -265,7 +266,7 @@ static bool reads_settings(enum sql_type type)
            type_is_record(type);
 }
 
-static const struct func_env *literal_env(const struct binder *b, const struct expr *literal,
+static const struct func_env *literal_env(struct binder *b, const struct expr *literal,
                                           enum sql_type to)
 {
     const struct bind_options *o = b->opts;
@@ -286,6 +287,7 @@ static const struct func_env *literal_env(const struct binder *b, const struct e
         own->style = style;
         env = own;
     }
+    env = body_names_env(b, env, to);
     return index_names_env(
         (struct index_names){o->catalog, env, stored, o->as_written || o->lenient}, to, b->mem);
 }
