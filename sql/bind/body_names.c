@@ -45,10 +45,10 @@ static enum status find_relation(const struct catalog *c, const struct search_pa
                                                                      : names_missing(name, err);
 }
 
-/* Records what the name means in the binder's catalog. Unlike the session's, that has the schema
- * change which is being checked. */
+/* Records which object the name means in the binder's catalog, and returns its id or 0. Unlike the
+ * session's, that catalog has the schema change which is being checked. */
 static enum status note_meaning(const struct reader *r, enum sql_type reg,
-                                const struct qual_name *name, struct err *err)
+                                const struct qual_name *name, uint32_t *out, struct err *err)
 {
     const struct catalog *c = r->binder->opts->catalog;
     struct named_type type;
@@ -66,6 +66,7 @@ static enum status note_meaning(const struct reader *r, enum sql_type reg,
     }
     binder_shared(r->binder)->named = hash_add(binder_shared(r->binder)->named, id);
     bind_note_named(r->binder, id);
+    *out = id;
 out:
     return st;
 }
@@ -91,13 +92,19 @@ static enum status oid_of(void *arg, enum sql_type reg, struct bytes text, int64
     struct err own, *why = err != NULL ? err : &own;
     enum status st = r->session->oid_of(r->session->arg, reg, text, out, why);
     struct qual_name name;
+    uint32_t id = 0;
 
     if ((st == ST_OK && *out < PG_OID_FIRST_OBJECT) ||
         names_split(leading_name(text), r->binder->mem, &name, NULL) != ST_OK ||
         name.schema != NULL)
         return st;
-    if (note_meaning(r, reg, &name, why) != ST_OK)
+    if (note_meaning(r, reg, &name, &id, why) != ST_OK)
         return ST_REJECT;
+    /* As in a session, a table comes before an index or a type of its name in an earlier schema. */
+    if (reg == TYPE_REGCLASS && id != 0) {
+        *out = pg_oid(id);
+        return ST_OK;
+    }
     if (find_in(r, r->env.path->schemas[0], reg, text, out, why) == ST_OK)
         return ST_OK;
     return find_in(r, CATALOG_SCHEMA, reg, text, out, why);
