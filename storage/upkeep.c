@@ -16,6 +16,7 @@
 #include "storage/protected_history.h"
 #include "storage/reclaim.h"
 #include "storage/store_int.h"
+#include "storage/tablet/size_estimate.h"
 
 enum {
     TICK_NS = 1 * NS_PER_S,
@@ -821,7 +822,11 @@ static bool maintain(struct upkeep *u, struct group *g)
     more |= store_has_reserve(u->store) && collect(u, g);
     more |= store_has_reserve(u->store) && group_sweep_on(g);
     more |= store_has_reserve(u->store) && move(u, g);
-    u->walking = u->walking || (reports_size(u, g) && tablet_needs_walk(g->tablet));
+    if (reports_size(u, g)) {
+        if (tablet_watch_writes(g->tablet, store_mono(u->store)))
+            group_mark(g);
+        u->walking = u->walking || tablet_needs_walk(g->tablet);
+    }
     if (more || g->maintenance->dropped < atomic_load(&g->erased))
         group_mark(g);
     return more;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "storage/mvcc/mvcc_iter.h"
 
 enum {
@@ -12,6 +13,8 @@ enum {
     SEEK_BYTES = 256,                /* a seek costs as much as reading so many */
     SAVE_PART = 32,                  /* of the bytes have come or gone: the size is saved again */
     DUE_PART = 4,                    /* of the bytes have come or gone: a walk is due */
+    PAUSED_PART = 16,                /* of the bytes have come: a walk is due in a pause */
+    PAUSE_S = 3,                     /* without writes are a pause */
     STALE_PART = 2,                  /* of the bytes have come: the middle is elsewhere by now */
     LEAST_PART = 8                   /* of the bytes lies on either side of a middle */
 };
@@ -189,9 +192,26 @@ static void end_walk(struct sizing *s)
     free_walk(before);
 }
 
+static bool has_drifted(const struct sizing *s)
+{
+    return s->last != NULL && written_since(s, s->last) > cost_of(s->last) / PAUSED_PART;
+}
+
+bool sizing_watch_writes(struct sizing *s, int64_t mono)
+{
+    uint64_t written = atomic_load_explicit(&s->written, memory_order_relaxed);
+
+    if (written != s->watch.written || s->watch.mono == 0) {
+        s->watch.written = written;
+        s->watch.mono = mono;
+    }
+    s->watch.is_paused = mono - s->watch.mono >= PAUSE_S * (int64_t)NS_PER_S;
+    return !s->watch.is_paused && has_drifted(s);
+}
+
 bool sizing_is_current(struct sizing *s, uint64_t epoch)
 {
-    return s->now == NULL && is_good(s, s->last, epoch);
+    return s->now == NULL && is_good(s, s->last, epoch) && !(s->watch.is_paused && has_drifted(s));
 }
 
 bool sizing_can_defer(struct sizing *s, uint64_t epoch)

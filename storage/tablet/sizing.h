@@ -6,6 +6,9 @@
  * one read, or after a split, merge or snapshot. So walks cost a constant for each write. The walk
  * also marks rows at about equal distances of bytes, among which the middle is found.
  *
+ * Only a walk counts rows. So that an idle tablet does not keep a count that is a fifth too low, a
+ * sixteenth is enough once its writes have paused.
+ *
  * Past records are measured by the first walk. Later walks read only as many of them as there are
  * current bytes, and derive a longer history from the counters (H10).
  *
@@ -51,6 +54,11 @@ struct sizing {
     _Atomic uint64_t staged;           /* the part of `written` that was intents */
     _Atomic uint64_t erasures;         /* slices that removed rows of a dropped span */
     uint64_t n_walks;                  /* completed; owner: the walking thread */
+    struct {
+        uint64_t written; /* that counter when last looked at, ... */
+        int64_t mono;     /* ... and when it was first seen so */
+        bool is_paused;
+    } watch; /* owner: the walking thread */
     struct sizing_saved saved;
     pthread_mutex_t mu;             /* guards `last` */
     struct sizing_walk *last, *now; /* owned; NULL: there is none */
@@ -71,6 +79,8 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out);
 /* As tablet_span_share. */
 double sizing_share(struct sizing *s, struct bytes start, struct bytes end);
+/* As tablet_watch_writes. */
+bool sizing_watch_writes(struct sizing *s, int64_t mono);
 /* Whether sizing_walk() has nothing to do. On its thread. */
 bool sizing_is_current(struct sizing *s, uint64_t epoch);
 /* Whether a walk that is due can be deferred until a burst of writes is over. On its thread. */

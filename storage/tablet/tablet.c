@@ -7,7 +7,7 @@
 #include "base/mutant.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_dead.h"
-#include "storage/tablet/span_share.h"
+#include "storage/tablet/size_estimate.h"
 #include "storage/tablet/tablet_int.h"
 
 enum { STATE_FORMAT = 1, BASE_FORMAT = 1, WITNESS_FORMAT = 1 };
@@ -652,6 +652,11 @@ void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct
 double tablet_span_share(struct tablet *t, struct bytes start, struct bytes end)
 {
     return sizing_share(&t->sizing, start, end);
+}
+
+bool tablet_watch_writes(struct tablet *t, int64_t mono)
+{
+    return sizing_watch_writes(&t->sizing, mono);
 }
 
 bool tablet_needs_walk(struct tablet *t)

@@ -1,7 +1,7 @@
 #include "txn/admin/span_size.h"
 
 #include "base/admission.h"
-#include "storage/tablet/span_share.h"
+#include "storage/tablet/size_estimate.h"
 #include "txn/admin/tablet_list.h"
 #include "txn/gateway/fan_out.h"
 #include "txn/gateway/row_count.h"

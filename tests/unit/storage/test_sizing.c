@@ -8,10 +8,12 @@
 
 #include <cmocka.h>
 
+#include "base/clock.h"
 #include "storage/engine/engine_mem.h"
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/mvcc_layout.h"
 #include "storage/mvcc/mvcc_past.h"
+#include "storage/tablet/size_estimate.h"
 #include "storage/tablet/tablet.h"
 #include "storage/tablet/tablet_int.h"
 #include "tests/unit/storage/raise.h"
@@ -149,6 +151,28 @@ static void writes_count_at_once_and_are_walked_when_they_are_many(void **state)
     write_rows(w, 1150, 1300, 100);
     assert_int_equal(walk(w), 1300);
     assert_int_equal(size_of(w, "").rows, 1300);
+}
+
+static void rows_are_counted_again_when_writes_pause(void **state)
+{
+    const int64_t second = NS_PER_S;
+    struct world *w = *state;
+
+    write_rows(w, 0, 1000, 100);
+    assert_int_equal(walk(w), 1000);
+    write_rows(w, 1000, 1100, 100);
+    assert_true(tablet_watch_writes(w->t, 1 * second));
+    write_rows(w, 1100, 1200, 100);
+    assert_true(tablet_watch_writes(w->t, 5 * second));
+    assert_int_equal(walk(w), 0);
+    assert_false(tablet_watch_writes(w->t, 9 * second));
+    assert_int_equal(walk(w), 1200);
+    assert_int_equal(size_of(w, "").rows, 1200);
+
+    write_rows(w, 1200, 1250, 100); /* too few to read all rows for */
+    assert_false(tablet_watch_writes(w->t, 10 * second));
+    assert_false(tablet_watch_writes(w->t, 20 * second));
+    assert_int_equal(walk(w), 0);
 }
 
 static void deleted_rows_go_with_their_versions(void **state)
@@ -396,6 +420,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SIZING_TEST(middle_is_that_of_the_bytes),
         SIZING_TEST(writes_count_at_once_and_are_walked_when_they_are_many),
+        SIZING_TEST(rows_are_counted_again_when_writes_pause),
         SIZING_TEST(deleted_rows_go_with_their_versions),
         SIZING_TEST(no_middle_where_one_row_is_nearly_all_or_below_the_least),
         SIZING_TEST(both_parts_of_a_split_and_a_restart_are_walked_anew),
