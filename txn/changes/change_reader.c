@@ -10,6 +10,7 @@
 #include "txn/gateway/large.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_time.h"
+#include "txn/rpc/route_fetch.h"
 
 enum {
     BUFFER_BYTES = 4 * 1024 * 1024, /* of the answers of all spans together */
@@ -86,12 +87,27 @@ static void add_span(struct change_reader *r, struct bytes start, struct bytes e
     heap_push(&r->spans, p);
 }
 
-/* Adds a span for each tablet, as far as their routes are known. */
+/* `neighbor`, unless 0, has just answered for the keys before these. Only then is it worth waiting
+ * for unknown routes, which an attached reader must never do. */
+static struct route find_route(struct change_reader *r, struct key_span keys, node_id neighbor)
+{
+    struct route route;
+
+    if (neighbor != 0 && !r->attached)
+        return route_fetch_find(r->s, keys, neighbor, NULL, &r->mem);
+    route = routes_find(&r->s->routes, keys.start, false, &r->mem);
+    if (route.group == 0)
+        route_fetch_start(r->s, keys.start, neighbor);
+    return route;
+}
+
+/* Adds a span for each tablet, as far as their routes are known. The other keys become one span,
+ * which its answer cuts. */
 static void add_spans(struct change_reader *r, struct bytes start, struct bytes end,
-                      struct change_position at)
+                      struct change_position at, node_id neighbor)
 {
     while (bytes_cmp(start, end) < 0) {
-        struct bytes cut = routes_find(&r->s->routes, start, false, &r->mem).range.end;
+        struct bytes cut = find_route(r, (struct key_span){start, end}, neighbor).range.end;
 
         if (bytes_cmp(cut, start) <= 0 || bytes_cmp(cut, end) > 0)
             cut = end;
@@ -102,7 +118,7 @@ static void add_spans(struct change_reader *r, struct bytes start, struct bytes 
 
 void change_reader_add(struct change_reader *r, struct bytes start, struct bytes end)
 {
-    add_spans(r, start, end, (struct change_position){.ts = r->after + 1});
+    add_spans(r, start, end, (struct change_position){.ts = r->after + 1}, 0);
 }
 
 static void drop_request(struct async_op **io)
@@ -320,7 +336,8 @@ static enum status take_answers(struct change_reader *r, bool *out_any, struct e
         if (st == ST_OK && has_answer(p))
             st = take_answer(p, &from, &cut, err);
         if (st == ST_OK && !bytes_eq(cut, p->end)) {
-            add_spans(r, cut, p->end, MUTATED(stream_cut_skips) ? p->head.at : from);
+            add_spans(r, cut, p->end, MUTATED(stream_cut_skips) ? p->head.at : from,
+                      p->answered->op.called);
             p->end = arena_copy(&r->mem, cut);
         }
         heap_push(&r->spans, p);

@@ -328,7 +328,7 @@ static node_id find_node(struct op *op)
     key = request_key(&op->rq, &below);
     where = routes_find(&op->s->routes, key, below, NULL);
     if (where.group == 0 && where.leader == 0)
-        route_fetch_start(op->s, key); /* for the requests that follow */
+        route_fetch_start(op->s, key, 0); /* for the requests that follow */
     if (where.leader == 0 && !where.here)
         return somebody(op, key, below);
     /* In turns: the node that is known here may have just been elected, and most others are far, or down. */

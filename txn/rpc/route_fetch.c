@@ -20,7 +20,7 @@ struct route_fetch {
     struct metric *m_fetches;
     _Atomic bool busy; /* a request is in flight; its sender owns the fields without _Atomic */
     _Atomic int64_t paused_until_mono; /* the map had no route, or no node has answered */
-    _Atomic bool failed;               /* no node has answered */
+    _Atomic bool failed;               /* a node was asked and has not answered */
     struct buf key;
     node_id called;
     node_id holders[PAXOS_MEMBERS_MAX]; /* of the catalog tablet; 0: it has proved useless */
@@ -199,7 +199,8 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
     for (size_t i = 0; !has_routes && i < f->n_holders; i++)
         if (f->holders[i] == f->called)
             f->holders[i] = 0;
-    atomic_store(&f->failed, st != ST_OK);
+    /* A node that was not connected yet, as after a start, says nothing about the others. */
+    atomic_store(&f->failed, st != ST_OK && st != ST_RETRY);
     if (route_table_find(s->routes.known, buf_bytes(&f->key), false, NULL).group == 0 &&
         (had_holders || nearest_holder(s, f) == 0))
         atomic_store(&f->paused_until_mono, space_mono(s) + PAUSE_MS * (int64_t)NS_PER_MS);
@@ -209,6 +210,11 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
 static bool is_paused(struct txn_space *s)
 {
     return space_mono(s) < atomic_load(&s->routes.fetch->paused_until_mono);
+}
+
+static node_id usable_neighbor(struct txn_space *s, node_id node)
+{
+    return node == s->o.node || (is_paused(s) && atomic_load(&s->routes.fetch->failed)) ? 0 : node;
 }
 
 /* Returns false if another request is in flight. Node 0 stands for the nearest holder. */
@@ -237,15 +243,16 @@ static bool send_request(struct txn_space *s, node_id node, struct key_span keys
     return true;
 }
 
-void route_fetch_start(struct txn_space *s, struct bytes key)
+void route_fetch_start(struct txn_space *s, struct bytes key, node_id neighbor)
 {
     const struct key_span keys = {.start = key};
     const size_t n = MUTATED(routes_fetched_one_by_one) ? 1 : ROUTE_FETCH_ROWS;
 
-    if (is_paused(s))
+    neighbor = usable_neighbor(s, neighbor);
+    if (neighbor == 0 && is_paused(s))
         return;
-    if (catalog_replica(s) == NULL) {
-        (void)send_request(s, 0, keys, n); /* the one in flight may bring this route too */
+    if (neighbor != 0 || catalog_replica(s) == NULL) {
+        (void)send_request(s, neighbor, keys, n); /* the one in flight may bring this route too */
         return;
     }
     fetch_here(s, keys, n);
@@ -275,8 +282,7 @@ struct route route_fetch_find(struct txn_space *s, struct key_span keys, node_id
 
     if (route.group != 0)
         return route;
-    if (neighbor == s->o.node || (is_paused(s) && atomic_load(&s->routes.fetch->failed)))
-        neighbor = 0;
+    neighbor = usable_neighbor(s, neighbor);
     if (neighbor == 0 && is_holder)
         fetch_here(s, keys, ROUTE_FETCH_ROWS_MAX);
     for (int n_sent = 0; await_reply(s, keys.start, how) && n_sent < TRIES_MAX;) {

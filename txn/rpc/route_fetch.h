@@ -21,8 +21,8 @@ enum {
 struct route_fetch *route_fetch_new(struct metrics *metrics);
 void route_fetch_free(struct route_fetch *f); /* after rpc is closed */
 
-/* Fetches the routes from the key on, without waiting for another node. */
-void route_fetch_start(struct txn_space *s, struct bytes key);
+/* Fetches the routes from the key on, without waiting for another node. `neighbor` is as below. */
+void route_fetch_start(struct txn_space *s, struct bytes key, node_id neighbor);
 /* Returns the route of keys.start, with its keys in mem. If it is not known, the routes of the span
  * are fetched first, which may block. `neighbor`, unless 0, has just answered for the keys before
  * the span. It is asked instead of the map, because it knows of a split sooner. */

@@ -386,7 +386,7 @@ static bool has_route(void *arg)
     bool is_known = routes_find(&gateway()->routes, *key, false, NULL).group != 0;
 
     if (!is_known)
-        route_fetch_start(gateway(), *key);
+        route_fetch_start(gateway(), *key, 0);
     return is_known;
 }
 
