@@ -15,18 +15,16 @@
 #include "storage/mvcc/mvcc_keep.h"
 #include "storage/protected_history.h"
 #include "storage/reclaim.h"
+#include "storage/size_walker.h"
 #include "storage/store_int.h"
-#include "storage/tablet/size_estimate.h"
 
 enum {
     TICK_NS = 1 * NS_PER_S,
     COLLECT_PAUSE_NS = 10 * NS_PER_MS, /* between slices */
     COLLECT_VERSIONS = 2048,           /* looked at in a slice */
     LOW_DISK_VERSIONS = 256,           /* likewise, between two checkpoints on a full disk */
-    WALK_VERSIONS = 8192,              /* looked at in a round to know how large tablets are */
     MOVED_AT_ONCE = 32,   /* parts of large transactions, while the worker waits for them */
     ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
-    ELECTION_S = 5,       /* an election that can succeed takes less */
     SPACING = 10,         /* costly checkpoints are so many times their CPU time apart, */
     SPACING_MAX = 10,     /* but at most so many intervals, or times the log's limit */
     PHASES = 5,           /* of the time between two checkpoints */
@@ -80,8 +78,7 @@ struct upkeep {
     _Atomic bool hurries; /* the next one is due at once */
     _Atomic bool called;  /* upkeep_call */
     /* How large its tablet is is being found out, or was last. NULL: the first comes next. */
-    struct group *walked;
-    bool walking; /* some tablet's size is to be found out */
+    struct size_walker walker;
     struct group_scan scan;
     struct compactor compactor;
     struct arena keeps_mem;
@@ -687,52 +684,15 @@ static bool move(struct upkeep *u, struct group *g)
     return more && st == ST_OK;
 }
 
-/* How large tablets are. */
-
-/* Leaders report the sizes of tablets. Without a leader each replica reports its own. */
-static bool reports_size(const struct upkeep *u, struct group *g)
+/* Returns whether there is more to do at once. */
+static bool measure(struct upkeep *u)
 {
-    struct group_report r;
-
-    if (atomic_load(&g->term) != 0)
-        return true;
-    /* group_leader() may name a node that only announced itself and then died. */
-    group_describe(g, &r);
-    return r.leader == 0 && r.is_listed && !atomic_load(&g->over) &&
-           store_mono(u->store) - r.led_mono > ELECTION_S * (int64_t)NS_PER_S;
-}
-
-/* True: there is more to do. */
-static bool walk_one(struct upkeep *u, struct group *g, size_t *io_versions)
-{
-    size_t before = *io_versions;
-    bool more = false;
-    enum status st;
     struct err err;
+    enum status st = size_walker_run(&u->walker, u->store, &err);
 
-    if (!reports_size(u, g))
-        return false;
-    st = tablet_walk(g->tablet, io_versions, &more, &err);
-    if (more || *io_versions < before) /* a new size may call for a split */
-        group_mark(g);
     if (st != ST_OK)
         judge(u, st, &err);
-    return more && st == ST_OK;
-}
-
-/* One after the other, from where the last round ended. True: as walk_one. */
-static bool walk(struct upkeep *u)
-{
-    size_t n = registry_count(u->store->groups), left = WALK_VERSIONS;
-
-    for (size_t i = 0; i <= n; i++) {
-        if (u->walked == NULL)
-            u->walked = next_group(u, NULL);
-        if (walk_one(u, u->walked, &left))
-            return true;
-        u->walked = next_group(u, u->walked);
-    }
-    return false;
+    return u->walker.is_due;
 }
 
 /* The thread. */
@@ -822,11 +782,7 @@ static bool maintain(struct upkeep *u, struct group *g)
     more |= store_has_reserve(u->store) && collect(u, g);
     more |= store_has_reserve(u->store) && group_sweep_on(g);
     more |= store_has_reserve(u->store) && move(u, g);
-    if (reports_size(u, g)) {
-        if (tablet_watch_writes(g->tablet, store_mono(u->store)))
-            group_mark(g);
-        u->walking = u->walking || tablet_needs_walk(g->tablet);
-    }
+    size_walker_visit(&u->walker, u->store, g);
     if (more || g->maintenance->dropped < atomic_load(&g->erased))
         group_mark(g);
     return more;
@@ -884,8 +840,8 @@ int64_t upkeep_round(struct upkeep *u)
     for (struct group *g; (g = group_scan_next(&u->scan)) != NULL;)
         more |= maintain(u, g);
     more |= trim_changes(u);
-    u->walking = u->walking && walk(u);
-    if (u->walking || more)
+    more |= measure(u);
+    if (more)
         return COLLECT_PAUSE_NS;
     return interval / 2 < TICK_NS ? interval / 2 : TICK_NS;
 }
