@@ -4,6 +4,7 @@
 #include "sql/services/activity/activity.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual.h"
+#include "sql/sysviews/virtual_imports.h"
 
 enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patience *how,
                                 bool *out_restoring, struct err *err)
@@ -17,6 +18,19 @@ enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patien
     *out_restoring = catalog_mode(c).kind == CLUSTER_MODE_RESTORING;
     catalog_unref(c);
     return ST_OK;
+}
+
+void sql_update_import_gauges(struct sql_database *db, const struct txn_patience *how)
+{
+    struct txn_schema_lease lease;
+    struct catalog *c;
+    struct err err;
+
+    if (catalog_cache_current(db->cache, how, &lease, &c, &err) != ST_OK)
+        return;
+    if (catalog_mode(c).kind != CLUSTER_MODE_RESTORING)
+        imports_update_gauges(db->opts.space, c, how, db->opts.metrics);
+    catalog_unref(c);
 }
 
 const char *sql_table_of_key(struct sql_database *db, struct bytes key,

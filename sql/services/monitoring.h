@@ -11,6 +11,9 @@
 enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patience *how,
                                 bool *out_restoring, struct err *err) MRD_CHECKED;
 
+/* Sets the gauges of moves from other databases. Without a catalog they keep their values. */
+void sql_update_import_gauges(struct sql_database *db, const struct txn_patience *how);
+
 /* Returns the name of the user table that a key belongs to, in mem, or NULL. */
 const char *sql_table_of_key(struct sql_database *db, struct bytes key,
                              const struct txn_patience *how, struct arena *mem);

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "sql/sysviews/virtual.h"
+#include "sql/sysviews/virtual_imports.h"
 #include "sql/sysviews/virtual_quotas.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/sysviews/virtual_streams.h"
@@ -104,6 +105,7 @@ static const struct status_table tables[] = {
     {&virtual_statements_view, .show = "statements", .flags = STATUS_LAST_CATALOG},
     {&virtual_quotas_view, .show = "quotas"},
     {&virtual_streams_view, .show = NULL},
+    {&virtual_imports_view, .show = "imports"},
 
     {TOPIC(fact_columns), .topic = ""},
     {VIEW("cluster_clock_pairs", clock_pairs_columns, fill_topic), .topic = "clock_pairs",

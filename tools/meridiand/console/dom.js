@@ -68,6 +68,7 @@ const ICONS = {
   sessions: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   jobs: `${CIRCLE}M12 7v5l3 2`,
   backups: 'M3 5h18v4H3zM5 9v10h14V9M10 13h4',
+  imports: 'M12 3v12M7 10l5 5l5-5M4 16v4h16v-4',
   events: 'M9 6h11M9 12h11M9 18h11M4.5 6h.01M4.5 12h.01M4.5 18h.01',
   ok: `${CIRCLE}M8 12.5l3 3l5-6`,
   warning: 'M12 4L2.5 20h19zM12 10v4M12 17h.01',

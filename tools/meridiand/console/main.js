@@ -5,7 +5,7 @@ import { plural } from './format.js';
 import { INTERVAL_MS, range } from './history.js';
 import { eventsPage } from './page_events.js';
 import { heatPage } from './page_heat.js';
-import { backupsPage, jobsPage } from './page_jobs.js';
+import { backupsPage, importsPage, jobsPage } from './page_jobs.js';
 import { metricsPage } from './page_metrics.js';
 import { nodesPage } from './page_nodes.js';
 import { overviewPage } from './page_overview.js';
@@ -14,7 +14,7 @@ import { statementsPage } from './page_statements.js';
 import { badge, segmented } from './widgets.js';
 
 const PAGES = [overviewPage, nodesPage, metricsPage, heatPage, statementsPage, sessionsPage,
-  jobsPage, backupsPage, eventsPage];
+  jobsPage, backupsPage, importsPage, eventsPage];
 const RANGE_MINUTES = [10, 30, 60];
 const REFRESH_MS = INTERVAL_MS / 2;
 

@@ -1,4 +1,4 @@
-// Jobs, and the backups among them.
+// Jobs, the backups among them, and moves from other databases.
 import { num } from './api.js';
 import { el } from './dom.js';
 import * as format from './format.js';
@@ -74,5 +74,45 @@ export const backupsPage = {
     tablePanel({ title: 'Recent jobs', source: 'jobs', columns: JOB_COLUMNS,
       empty: 'No backup has run recently.',
       select: rows => newestFirst(rows.filter(job => /backup|restore|standby/.test(job.kind))) }),
+  ],
+};
+
+/** @param {Row} source */
+function importState(source) {
+  if (source.error) return badge('critical', 'stopped');
+  return badge(source.state === 'cut over' ? 'ok' : 'info', source.state);
+}
+
+/** @param {Row} source */
+function comparison(source) {
+  const n = num(source, 'differences');
+  if (!source.compared_at) return format.UNKNOWN;
+  return [badge(n > 0 ? 'critical' : 'ok', format.plural(n, 'difference')),
+    el('small', format.ago(source.compared_at))];
+}
+
+/** @type {import('./widgets.js').Page} */
+export const importsPage = {
+  id: 'imports',
+  title: 'Imports',
+  subtitle: 'Moves from running MySQL and PostgreSQL servers',
+  create: () => [
+    tablePanel({
+      title: 'Sources',
+      source: 'imports',
+      empty: 'No move is in progress. Start one with meridian import --follow.',
+      columns: [
+        { title: 'Into', key: 'schema_name',
+          cell: row => el('b', `${row.database_name}.${row.schema_name}`) },
+        { title: 'State', key: 'state', cell: importState },
+        { title: 'Source', key: 'url', wide: true,
+          cell: row => [`${row.source}: ${row.url}`, row.error && el('small.error', row.error)] },
+        { title: 'Rows copied', key: 'rows_copied', number: format.integer },
+        { title: 'Transactions', key: 'transactions', number: format.integer },
+        { title: 'Lag', key: 'lag_seconds',
+          number: seconds => (seconds >= 0 ? `${format.integer(seconds)} s` : format.UNKNOWN) },
+        { title: 'Last comparison', key: 'compared_at', cell: comparison },
+      ],
+    }),
   ],
 };

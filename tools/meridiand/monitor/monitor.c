@@ -5,11 +5,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/metrics_view.h"
+#include "sql/services/monitoring.h"
+#include "sql/sysviews/virtual_imports.h"
 #include "tools/meridiand/monitor/history.h"
 #include "tools/meridiand/monitor/problems.h"
 #include "tools/meridiand/rounds.h"
 
-enum { CATALOG_WAIT_MS = 1000 };
+enum { CATALOG_WAIT_MS = 1000, IMPORTS_WAIT_MS = 1500 };
 
 /* The numbers are sent to other nodes. */
 enum report_kind { REPORT_PROBLEMS, REPORT_EVENTS, REPORT_SAMPLES, REPORT_TABLET_LOAD };
@@ -42,6 +44,7 @@ struct monitor *monitor_new(const struct monitor_options *options)
     pthread_mutex_init(&m->mu, NULL);
     readings_publish(&(struct readings){0}, metrics);
     job_findings_publish(&(struct job_findings){0}, metrics);
+    imports_register_gauges(metrics);
     metric_set(metrics_gauge(metrics, "meridian_process_start_time_seconds",
                              "Unix time at which the node started."),
                wall_clock_us() / (NS_PER_S / NS_PER_US));
@@ -93,6 +96,8 @@ static void judge(struct monitor *m, const struct readings *readings, struct are
                                        .jobs = &jobs,
                                        .mean_sync_ns = history_mean_sync_ns(m->history),
                                        .stall = monitor_stall(m)});
+    how.deadline_mono_ns = mono_now() + IMPORTS_WAIT_MS * (int64_t)NS_PER_MS;
+    sql_update_import_gauges(m->o.db, &how);
 }
 
 /* Rounds start at multiples of the interval on the wall clock, so that the samples of different
