@@ -89,6 +89,26 @@ test follow-1.4 {a comparison names each planted difference, and a cutover refus
 {source 1: table t: row (shard, a, b) = (1, y, 1) is missing in Meridian}} 3\
 {{3 following} {0 following}} 0}
 
+test follow-1.4.1 {meridian.imports and the gauges show the moves, to those who may see them} server {
+    sql "SET session_replication_role = replica; UPDATE keyed.t SET u = 7 WHERE a = 'X';
+        CREATE ROLE outsider; CREATE SCHEMA imitated AUTHORIZATION outsider; SET ROLE outsider;
+        CREATE TABLE imitated.meridian_import_status (source text);
+        INSERT INTO imitated.meridian_import_status VALUES ('x')"
+    compare
+    kill_step follow
+    set gauge "SELECT value FROM meridian.cluster_metrics WHERE name = 'meridian_import"
+    cluster::wait "the lag of a follower that is down" 60000 {
+        expr {[sql "${gauge}_differences'"] == 1 && [sql "SELECT min(lag_seconds)
+            FROM meridian.imports WHERE schema_name = 'keyed'"] > 1}
+    }
+    set count "SET ROLE outsider; SELECT count(*) FROM meridian.imports"
+    list [sql "SELECT database_name, source, state, differences FROM meridian.imports
+            WHERE schema_name = 'keyed'"] \
+        [sql "${gauge}_sources'"] [sql $count] \
+        [sql "GRANT SELECT ON keyed.meridian_import_status TO outsider; $count"] \
+        [sql "GRANT USAGE ON SCHEMA keyed TO outsider; $count"]
+} {{{meridian 1 following 1} {meridian 2 following 0}} 3 0 0 2}
+
 test follow-1.5 {the actions of foreign keys are repeated} server {
     new_move tree 1 {
         CREATE TABLE z (id int PRIMARY KEY, up int,
@@ -137,6 +157,93 @@ test follow-1.7 {hidden columns of indexes are skipped, and labels come from the
     list {*}$result [string match {*requires binlog_row_metadata*} [await_output follow HINT]]
 } {ok 0 {{2 why? ?,c 7}} 1}
 
+test follow-1.8 {rows that were logged and then rolled back are not applied} server {
+    new_move undone 1 {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)}
+    follow 1
+    at 1 "INSERT INTO t VALUES (2, 2);
+        BEGIN; INSERT INTO t VALUES (3, 3); SAVEPOINT a; UPDATE t SET v = 0; SAVEPOINT b;
+        CREATE TEMPORARY TABLE x (i int); INSERT INTO t VALUES (4, 4); ROLLBACK TO A;
+        INSERT INTO t VALUES (5, 5); COMMIT;
+        BEGIN; DELETE FROM t; CREATE TEMPORARY TABLE y (i int); ROLLBACK;
+        BEGIN; SAVEPOINT c; DELETE FROM t; CREATE TEMPORARY TABLE z (i int); ROLLBACK TO c;
+        INSERT INTO t VALUES (6, 6); COMMIT"
+    list [catch_up 1] [compare] [sql "SELECT sum(v), count(*) FROM undone.t"]
+} {ok 0 {{17 5}}}
+
+test follow-1.9 {a follower goes on after a comparison has applied the rows that it held} server {
+    exec kill -STOP $step_pid(follow)
+    at 1 "INSERT INTO t VALUES (7, 7)"
+    spawn_step comparison --compare
+    sql "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state ~ 'in transaction'"
+    await_output comparison "0 differences"
+    exec kill -CONT $step_pid(follow)
+    at 1 "INSERT INTO t VALUES (8, 8)"
+    list [catch_up 1] [sql "SELECT sum(v) FROM undone.t"]
+} {ok 32}
+
+# Returns a statement for the rows first..last of the table `t`, whose `u` is unique.
+proc insert_many {first last} {
+    set rows {}
+    for {set id $first} {$id <= $last} {incr id} {
+        lappend rows "($id, $id)"
+    }
+    return "INSERT INTO t (id, u) VALUES [join $rows ,];"
+}
+
+# Follows, and returns when the first batch waits for the gate and the three others have written.
+# One that waits for long rolls back, and then no further batch begins.
+proc follow_up_to_gate {statements} {
+    kill_step follow
+    at 1 $statements
+    $::gate run "SELECT pg_advisory_lock(1)"
+    set start [sql "SELECT extract(epoch FROM now())"]
+    spawn_step follow --follow
+    cluster::wait "later batches to be written" 60000 {
+        check_running follow
+        sql "SELECT (count(*) = 4 OR count(*) > 1 AND bool_or(query = 'ROLLBACK'))::int
+            FROM pg_stat_activity WHERE query ~ '^(COPY.*batches|ROLLBACK)'
+            AND backend_start > to_timestamp($start)"
+    }
+}
+
+test follow-1.10 {batches are written at the same time, and commit in order} server {
+    new_move batches 1 {CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE, v int)}
+    follow 1
+    set gate [mrd::connect [destination]]
+    sql "CREATE FUNCTION batches.gate() RETURNS bool LANGUAGE plpgsql AS
+            'BEGIN PERFORM pg_advisory_xact_lock_shared(1); RETURN true; END';
+        ALTER TABLE batches.t ADD CHECK (CASE WHEN id % 20000 = 1 THEN batches.gate() END)"
+    follow_up_to_gate "[insert_many 1 3000]
+        BEGIN; UPDATE t SET v = 1 WHERE id = 2; [insert_many 3001 6000] COMMIT;
+        BEGIN; UPDATE t SET v = v + 1 WHERE id = 2; [insert_many 6001 9000] COMMIT;
+        BEGIN; DELETE FROM t WHERE id = 3; [insert_many 9001 12000] COMMIT"
+    set early [sql "SELECT count(*) FROM batches.t"]
+    $gate run "SELECT pg_advisory_unlock(1)"
+    list $early [catch_up 1] [compare] [sql "SELECT count(*), sum(v) FROM batches.t"]
+} {0 ok 0 {{11999 2}}}
+
+test follow-1.11 {batches that conflict only in a unique index are applied} server {
+    follow_up_to_gate "[insert_many 20001 23000]
+        BEGIN; UPDATE t SET u = -1 WHERE id = 23000; INSERT INTO t VALUES (-1, 23000, 1);
+            [insert_many 23001 26000] COMMIT;
+        BEGIN; DELETE FROM t WHERE id = -1; INSERT INTO t VALUES (-2, 23000, 1);
+            [insert_many 26001 29000] COMMIT;
+        [insert_many 29001 32000]"
+    $gate run "SELECT pg_advisory_unlock(1)"
+    list [catch_up 1] [compare] [sql "SELECT id FROM batches.t WHERE u = 23000"]
+} {ok 0 -2}
+
+test follow-1.12 {no batch commits after one that has failed} server {
+    sql "ALTER TABLE batches.t ADD CONSTRAINT refuses CHECK (id <> 42000)"
+    follow_up_to_gate "[insert_many 40001 43000] [insert_many 43001 46000]
+        [insert_many 46001 49000] [insert_many 49001 52000]"
+    $gate close
+    await_output follow HINT
+    set stopped [sql "SELECT max(id) FROM batches.t"]
+    sql "ALTER TABLE batches.t DROP CONSTRAINT refuses"
+    list $stopped [string match {*Its key is (id) = (42000)*} [output follow]] [follow 1] [compare]
+} {32000 1 ok 0}
+
 test follow-2.1 {added tables, columns and indexes reach the shards one after the other} server {
     new_move grown {1 2} {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)} \
         --shard-column shard
@@ -169,6 +276,47 @@ test follow-2.2 {another change stops its source before it, and --skip goes on} 
     list $said $stopped [follow {1 2} --skip $skip] [compare]
 } {{stopped before: ALTER TABLE t DROP COLUMN v} {6 8} ok 0}
 
+test follow-2.2.1 {a source stops before a column that another has added with other values} server {
+    at 1 "ALTER TABLE t ADD region int NOT NULL DEFAULT 1, ADD due time DEFAULT '10:00:00'"
+    catch_up {1 2}
+    at 2 "ALTER TABLE t ADD region int NOT NULL DEFAULT 2"
+    regexp {source 2: (stopped before: [^\n]*)} [await_output follow HINT] - said
+    list $said [follow {1 2} --recopy 2/t] [compare]
+} {{stopped before: ALTER TABLE t ADD region int NOT NULL DEFAULT 2} ok 0}
+
+test follow-2.2.2 {so it does if it may store a default in another form than written} server {
+    new_move spelled 1 {CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)}
+    follow 1
+    lmap column {
+        {a float(5, 1) DEFAULT 1.26} {b varchar(5) DEFAULT 007} {c varchar(5) DEFAULT 'a' 'b'}
+        {d varchar(5) DEFAULT _latin1 x'c3a9'} {e datetime DEFAULT '2020-01-01 00:00:00.6'}
+    } {
+        at 1 "ALTER TABLE t ADD $column"
+        await_output follow HINT
+        spawn_step follow --follow --recopy t
+        await_output follow "source 1: following"
+        compare
+    }
+} {0 0 0 0 0}
+
+test follow-2.2.3 {--skip passes changes that were made in Meridian, unless more have followed} server {
+    new_move migrated 1 {CREATE TABLE t (id int PRIMARY KEY, a int, b int, gone int);
+        CREATE TABLE old (id int PRIMARY KEY); INSERT INTO t VALUES (1, 2, 3, 4)}
+    follow 1
+    at 1 "ALTER TABLE t ADD n int NOT NULL DEFAULT 5; ALTER TABLE t ALTER COLUMN n DROP DEFAULT"
+    set result [list [catch_up 1] [string match {*ALTER "n" DROP DEFAULT*} [output follow]]]
+    foreach change {{ALTER TABLE t DROP gone} {DROP TABLE old}} {
+        at 1 "$change; UPDATE t SET a = a + 1"
+        regexp -- {--skip (\S+)} [await_output follow HINT] - skip
+        sql "SET search_path = migrated; $change"
+        lappend result [follow 1 --skip $skip]
+    }
+    at 1 "ALTER TABLE t MODIFY n bigint; UPDATE t SET b = 9; ALTER TABLE t MODIFY a int AFTER b"
+    regexp -- {--skip (\S+)} [await_output follow HINT] - skip
+    list {*}$result [lines [step --follow --skip $skip] *again*] [sql "TABLE migrated.t"]
+} {ok 1 ok ok {{meridian import: source 1: cannot skip a change of table t, which was changed again\
+later}} {{1 4 3 5}}}
+
 test follow-2.3 {what the log lacks stops the source, and --recopy goes on} server {
     new_move lacking 1 {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)}
     follow 1
@@ -176,6 +324,9 @@ test follow-2.3 {what the log lacks stops the source, and --recopy goes on} serv
         {SET binlog_row_image = MINIMAL; UPDATE t SET v = 2}
         {XA START 'x'; UPDATE t SET v = 3; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'}
         {SET binlog_format = STATEMENT; UPDATE t SET v = 4}
+        {SET sql_mode = NO_BACKSLASH_ESCAPES; ALTER TABLE t ADD a char(9) DEFAULT 'a\nb'}
+        {SET NAMES latin1; SET @s = CONCAT('ALTER TABLE t ADD b char(9) DEFAULT "', x'c3a9', '"');
+         PREPARE s FROM @s; EXECUTE s}
         {ALTER TABLE t ADD made datetime DEFAULT CURRENT_TIMESTAMP}
         {UPDATE t SET made = '2020-01-01'; SET sql_mode = ''; UPDATE t SET made = '2020-00-01';
          UPDATE t SET made = NULL}
@@ -185,10 +336,12 @@ test follow-2.3 {what the log lacks stops the source, and --recopy goes on} serv
         kill_step follow
         spawn_step follow --follow --recopy t
         await_output follow "source 1: following"
-        list [regsub {transaction \S+} $said T] [compare]
+        list [regsub {(DEFAULT )["'].*} [regsub {transaction \S+} $said T] {\1...}] [compare]
     }
 } {{{table t was written with a binlog_row_image other than FULL} 0}\
 {{stopped before T which uses XA} 0} {{stopped before a write that is logged as a statement} 0}\
+{{stopped before: ALTER TABLE t ADD a char(9) DEFAULT ...} 0}\
+{{stopped before: ALTER TABLE t ADD b char(9) DEFAULT ...} 0}\
 {{stopped before: ALTER TABLE t ADD made datetime DEFAULT CURRENT_TIMESTAMP} 0}\
 {{table t: column made: no such day in the calendar} 0}}
 
@@ -284,6 +437,37 @@ test follow-3.4 {the way back names a row that the source refuses, and goes on a
     list [lindex $refused 0] [lines $refused DETAIL*] [lindex [step --revert 1] 0] \
         [at 1 "SELECT sum(n) FROM t"]
 } {1 {{DETAIL: Its key is (id) = (2).}} 0 3}
+
+test follow-3.4.1 {a revert that finds a difference lets the application go on} server {
+    new_move padded 1 {CREATE TABLE t (id int PRIMARY KEY, s set('a', 'b'), n time, j json);
+        INSERT INTO t (id, j) VALUES (1, JSON_OBJECT('d', 1234567890123456.78,
+            'a', JSON_ARRAY(0.1e0 + 0.2e0, 1e300, 18446744073709551615, TRUE, NULL, 'x"1e5', 1.5)))}
+    set json [at 1 "SELECT j FROM t"]
+    follow 1
+    cut_over 1
+    sql "UPDATE padded.t SET s = 'b,a', n = '900:00:00'"
+    set result [llength [lines [step --revert 1] {*column*['`]n['`]*}]]
+    sql "UPDATE padded.t SET n = NULL"
+    lappend result [lines [step --revert 1] *reverted*] \
+        [sqlstate "UPDATE padded.t SET s = 'a,b'"] [lindex [step --revert 1] 0] \
+        [expr {[at 1 "SELECT j FROM t"] eq $json}]
+} {1 {{source 1: not reverted: its rows can be written in Meridian again}} ok 0 1}
+
+test follow-3.4.2 {the way back warns early, and ignores a column that Meridian cannot compute} server {
+    new_move derived 1 {CREATE TABLE t (id int PRIMARY KEY, n int, h char(64) AS (sha2(n, 256)));
+        INSERT INTO t (id, n) VALUES (1, 1);
+        CREATE USER reader@'127.0.0.1'; GRANT SELECT, REPLICATION CLIENT ON *.* TO reader@'127.0.0.1'}
+    follow 1
+    set mover $move
+    set move [string map {mover@ reader@} $move]
+    spawn_step reverse --reverse
+    await_output reverse "the way back will fail unless"
+    kill_step reverse
+    set move $mover
+    cut_over 1
+    sql "UPDATE derived.t SET n = 2"
+    list [lindex [step --revert 1] 0] [at 1 "SELECT h = sha2(2, 256) FROM t"]
+} {0 1}
 
 # MySQL logs cascades since 9.6, and then no row is missed.
 test follow-3.5 {no row that a cascade has missed gets through a cutover} server {

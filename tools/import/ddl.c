@@ -112,6 +112,9 @@ static void parse_default(struct parser *p, struct source_column *c)
                                                     : FIELD_BINARY;
         c->default_value = arena_copy(p->mem, bytes_of(t->text, t->len + 1));
         c->default_value.len--;
+        c->has_intricate_default =
+            statement_peek(s, n_open + n_introducers + 1)->kind == TOKEN_STRING ||
+            (n_introducers > 0 && strncasecmp(statement_peek(s, n_open)->text, "_utf8", 5) != 0);
         if (n_open == 0 && n_introducers > 0)
             statement_skip(s);
     } else if (statement_at_any(s, "TRUE FALSE")) {
@@ -495,6 +498,20 @@ static void parse_addition(struct parser *p)
     }
 }
 
+/* Migration tools add a column with a default for its old rows, and drop the default at once. */
+static void drop_default(struct parser *p)
+{
+    struct source_column *c;
+
+    (void)statement_accept(p->s, "COLUMN");
+    c = source_table_column(p->table, statement_name(p->s, p->mem));
+    statement_expect(p->s, "DROP DEFAULT");
+    if (c == NULL)
+        statement_fail(p->s, "a column of the table");
+    else
+        c->default_kind = DEFAULT_NONE;
+}
+
 static void parse_additions(struct parser *p)
 {
     struct statement *s = p->s;
@@ -502,6 +519,8 @@ static void parse_additions(struct parser *p)
     do {
         if (statement_accept(s, "ADD"))
             parse_addition(p);
+        else if (statement_accept(s, "ALTER"))
+            drop_default(p);
         else if (statement_at_any(s, "ALGORITHM LOCK FORCE AUTO_INCREMENT COMMENT") ||
                  statement_accept(s, "ENGINE = InnoDB") || statement_accept(s, "DISABLE KEYS") ||
                  statement_accept(s, "ENABLE KEYS"))

@@ -122,10 +122,28 @@ static const char *describe_without_value(unsigned code)
     return NULL;
 }
 
+/* Returns the end of a message such as "... for column 'c' at row 1", which follows the value. */
+static struct bytes column_named_in(const char *message)
+{
+    static const char before[] = "' for column ", after[] = " at row ";
+    const char *name = NULL, *end;
+
+    for (const char *at = message; (at = strstr(at, before)) != NULL; at++)
+        name = at + strlen(before);
+    end = name != NULL ? strstr(name, after) : NULL;
+    if (end == NULL || end[strlen(after) + strspn(end + strlen(after), "0123456789")] != '\0')
+        return bytes_of(NULL, 0);
+    return bytes_of(name, (size_t)(end - name));
+}
+
 static enum status server_error(const struct mysql_client *c, struct err *err)
 {
     unsigned code = c->lib.error_code(c->mysql);
+    struct bytes column = column_named_in(c->lib.error_text(c->mysql));
 
+    if (describe_without_value(code) != NULL && column.len > 0)
+        return import_error(err, "incorrect value for column %.*s (error %u)", (int)column.len,
+                            column.ptr, code);
     if (describe_without_value(code) != NULL)
         return import_error(err, "%s (error %u)", describe_without_value(code), code);
     return err_set(err, is_transient(code) ? ST_RETRY : ST_REJECT,

@@ -140,7 +140,9 @@ static enum status add_stream(struct import_plan *p, const struct source *source
             continue;
         (void)import_error(err, "tables %s and %s would both be named %s", p->streams.items[i].name,
                            own->name, t->name);
-        return err_hint(err, "Import one of them separately, with --table and --into.");
+        return err_hint(err, p->options->action == ACTION_IMPORT
+                                 ? "Import one of them separately, with --table and --into."
+                                 : "Move one of them into another --schema, with --table.");
     }
     s = ARRAY_PUSH(&p->streams);
     *s = (struct stream){.source = source,

@@ -19,9 +19,10 @@ struct target_column {
     const struct source_column *source; /* NULL for the shard column */
     /* Its type and not_null come from the destination's catalog. */
     struct conversion conversion;
-    const char *sql;       /* its definition in CREATE TABLE */
-    const char *type_name; /* in the destination */
-    bool loses_default;    /* the translation has left it out */
+    const char *sql;         /* its definition in CREATE TABLE */
+    const char *default_sql; /* the literal of its default in that definition, or NULL */
+    const char *type_name;   /* in the destination */
+    bool loses_default;      /* the translation has left it out */
     bool has_sequence;
     bool is_generated; /* the destination computes it */
     _Atomic int64_t n_converted[N_RULES];

@@ -178,6 +178,11 @@ bool source_column_may_lose_text(const struct source_table *t, const struct sour
             bytes_starts(bytes_str(collation), bytes_str("ascii")));
 }
 
+bool source_column_has_type(const struct source_column *c, const char *names)
+{
+    return text_in_list(bytes_str(c->type), names);
+}
+
 bool source_column_default_is_suspect(const struct source_column *c)
 {
     return c->default_kind == DEFAULT_LITERAL && c->default_form == FIELD_STRING &&

@@ -36,9 +36,10 @@ struct source_column {
     const char *charset, *collation; /* NULL if the table's apply */
     const char *comment;
     bool is_unsigned, not_null, auto_increment, generated, is_compressed;
-    bool holds_json;      /* MariaDB's JSON: text with a json_valid() check */
-    bool holds_serial_id; /* it is AUTO_INCREMENT, or references such a column */
-    bool has_exact_text;  /* the labels and the default were read as values, not from metadata */
+    bool holds_json;            /* MariaDB's JSON: text with a json_valid() check */
+    bool holds_serial_id;       /* it is AUTO_INCREMENT, or references such a column */
+    bool has_intricate_default; /* the literal has several parts, or names a character set */
+    bool has_exact_text; /* the labels and the default were read as values, not from metadata */
     enum default_kind default_kind;
     enum field_form default_form;
     struct bytes default_value;
@@ -119,6 +120,8 @@ const struct source_key *source_table_primary_key(const struct source_table *t);
 enum charset source_column_charset(const struct source_table *t, const struct source_column *c);
 /* Returns whether the column can hold bytes that have no equivalent in Unicode. */
 bool source_column_may_lose_text(const struct source_table *t, const struct source_column *c);
+/* `names` are separated by blanks. */
+bool source_column_has_type(const struct source_column *c, const char *names);
 /* Return whether the default or a label has a question mark. The server's metadata shows one in
  * place of each character outside the Basic Multilingual Plane. */
 bool source_column_default_is_suspect(const struct source_column *c);

@@ -22,6 +22,8 @@ static inline const char *text_of(struct buf *b)
 }
 
 bool text_is_ascii(struct bytes text);
+/* Returns whether the text is not empty, and has only these characters. */
+bool text_consists_of(const char *text, const char *characters);
 /* Returns the length of the longest prefix that is UTF-8 without a zero byte. */
 size_t text_valid_length(struct bytes text);
 struct bytes text_trim(struct bytes text);

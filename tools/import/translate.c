@@ -89,8 +89,9 @@ static void put_default(struct translation *t, struct target_column *c,
         const char *text = arena_strndup(t->mem, (const char *)v.text.ptr, v.text.len);
         bool needs_zone = kind == VALUE_TIMESTAMPTZ && v.rule == RULE_NONE;
 
-        buf_printf(&t->sql, " DEFAULT ");
-        text_put_quoted(&t->sql, '\'', needs_zone ? arena_printf(t->mem, "%s+00", text) : text);
+        c->default_sql =
+            text_quoted(t->mem, '\'', needs_zone ? arena_printf(t->mem, "%s+00", text) : text);
+        buf_printf(&t->sql, " DEFAULT %s", c->default_sql);
     }
 }
 

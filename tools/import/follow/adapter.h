@@ -22,6 +22,8 @@ struct reverse_dialect {
     void (*put_table)(struct buf *out, const struct followed_table *t);
     char quote; /* of names */
     void (*put_value)(struct buf *out, const struct target_column *c, const char *value);
+    /* Warns of what would make open() or the writes fail after the cutover. */
+    enum status (*warn)(struct shard *s, struct err *err);
     /* Prepares the session, and creates the table that stores the position, (cutover, applied).
      * Returns its name in `mem`. */
     enum status (*open)(struct shard *s, struct arena *mem, const char **out_table,

@@ -55,6 +55,23 @@ enum {
     STATEMENT_TABLES_MAX = 4096
 };
 
+/* The session's settings that precede or are those of interest, by their codes in a QUERY event. */
+enum setting {
+    SETTING_FLAGS = 0,
+    SETTING_SQL_MODE = 1,
+    SETTING_AUTO_INCREMENT = 3,
+    SETTING_CHARSETS = 4,
+    SETTING_CATALOG = 6
+};
+
+/* Bits of sql_mode. MariaDB's EMPTY_STRING_IS_NULL is MySQL's TIME_TRUNCATE_FRACTIONAL. */
+enum {
+    MODE_REAL_AS_FLOAT = 0,
+    MODE_ORACLE = 9,
+    MODE_NO_BACKSLASH_ESCAPES = 20,
+    MODE_EMPTY_STRING_IS_NULL = 32
+};
+
 void binlog_fini(struct binlog *log)
 {
     arena_fini(&log->mem);
@@ -146,18 +163,61 @@ static void parse_rows(struct binlog *log, unsigned type, struct rd *r, struct b
         r->bad |= e->table == NULL;
 }
 
+static bool is_utf8_collation(unsigned id)
+{
+    return id == 33 || id == 45 || id == 46 || id == 76 || id == 83 || (id >= 192 && id <= 247) ||
+           (id >= 255 && id <= 323) || (id >= 2048 && id <= 2559);
+}
+
+static bool mode_matters(uint64_t mode, struct bytes sql)
+{
+    bool has_real = false;
+
+    for (size_t i = 0; i + 4 <= sql.len; i++)
+        has_real |= strncasecmp((const char *)sql.ptr + i, "real", 4) == 0;
+    return (mode >> MODE_ORACLE & 1) || (mode >> MODE_EMPTY_STRING_IS_NULL & 1) ||
+           ((mode >> MODE_REAL_AS_FLOAT & 1) && has_real) ||
+           ((mode >> MODE_NO_BACKSLASH_ESCAPES & 1) && sql.len > 0 &&
+            memchr(sql.ptr, '\\', sql.len) != NULL);
+}
+
+static void parse_settings(struct rd r, struct binlog_event *e)
+{
+    while (!r.bad && rd_left(&r) > 0) {
+        uint8_t code = rd_u8(&r);
+
+        if (code == SETTING_FLAGS || code == SETTING_AUTO_INCREMENT) {
+            (void)rd_u32(&r);
+        } else if (code == SETTING_CATALOG) {
+            (void)rd_take(&r, rd_u8(&r));
+        } else if (code == SETTING_SQL_MODE) {
+            e->unusual_setting = mode_matters(rd_u64(&r), e->sql) ? "sql_mode" : NULL;
+        } else {
+            e->has_other_charset = code == SETTING_CHARSETS && !text_is_ascii(e->sql) &&
+                                   !(is_utf8_collation(rd_u16(&r)) && /* of the client */
+                                     is_utf8_collation(rd_u16(&r)));  /* of the connection */
+            break;
+        }
+    }
+    if (e->has_other_charset)
+        e->unusual_setting = "character set";
+}
+
 static void parse_query(struct rd *r, struct binlog_event *e)
 {
+    struct bytes settings;
     size_t database_len;
 
     (void)rd_take(r, 8); /* the thread and the duration */
     database_len = rd_u8(r);
-    (void)rd_u16(r);             /* the error code */
-    (void)rd_take(r, rd_u16(r)); /* the session's settings */
+    (void)rd_u16(r); /* the error code */
+    settings = rd_raw(r, rd_u16(r));
     e->database = rd_raw(r, database_len);
     (void)rd_u8(r);
     e->sql = rd_raw(r, rd_left(r));
     e->kind = BINLOG_STATEMENT;
+    if (!r->bad)
+        parse_settings(rd_of(settings), e);
 }
 
 static void parse_gtid(unsigned type, uint32_t server, struct rd *r, struct binlog_event *e)

@@ -48,6 +48,8 @@ struct binlog_event {
     struct gtid gtid;
     bool begins_transaction; /* MariaDB's GTID takes the place of BEGIN */
     struct bytes database, sql;
+    const char *unusual_setting; /* of the session, which gives `sql` another meaning; or NULL */
+    bool has_other_charset;      /* that setting is a character set other than UTF-8 */
     struct binlog_table *table;
     bool checks_foreign_keys;
     const char *obstacle; /* why the rows cannot be read, or NULL */

@@ -18,7 +18,11 @@ struct change {
     const char **record;
     bool is_deleted;
     bool may_exist; /* the destination can have a row with its key */
+    bool is_late;   /* a batch that has not committed may have changed the row too */
+    uint64_t hash;  /* of its table and key; set by changes_add() */
 };
+
+enum changes_part { CHANGES_EARLY = 1, CHANGES_LATE = 2, CHANGES_ALL = 3 };
 
 /* Zeroed memory with an initialized arena is empty. */
 struct changes {
@@ -34,14 +38,22 @@ typedef enum status (*changes_visitor)(void *arg, const struct followed_table *t
                                        const char ***records, size_t n, struct err *err);
 
 void changes_fini(struct changes *c);
+void changes_clear(struct changes *c);
 /* Returns whether they must be written before the next row. Until then, two more always fit. */
 bool changes_are_full(const struct changes *c);
+/* Returns whether to commit them at the end of a transaction. `is_dirty`: the position has moved
+ * since the commit at `committed_ns`. */
+bool changes_are_due(const struct changes *c, int64_t committed_ns, bool is_dirty);
 void changes_add(struct changes *c, struct change change);
 /* Returns the last change of the row with this record's key, or NULL. */
 const struct change *changes_find(const struct changes *c, const struct followed_table *t,
                                   const char **key);
 /* Writes the changes in the shard's transaction, and empties them. */
 enum status changes_write(struct changes *c, struct shard *s, struct err *err);
+/* Writes some of them in the open transaction of another connection, on any thread. Nothing can be
+ * found or added afterwards. */
+enum status changes_write_on(struct changes *c, enum changes_part part, const struct shard *s,
+                             struct mrd_conn *conn, struct err *err);
 /* Passes the changed keys to a function instead, and empties them. */
 enum status changes_visit(struct changes *c, changes_visitor visit, void *arg, struct err *err);
 

@@ -46,6 +46,9 @@ static enum status compare_columns(struct comparison *c, const struct followed_t
         bool same =
             same_text(a[i], b[i]) || record_hash_value(t, a, i, 0) == record_hash_value(t, b, i, 0);
 
+        /* Such a column is out of date in Meridian, which must not block the way back. */
+        same |= c->shard->state == SHARD_REVERTING && column->source->generated &&
+                !column->is_generated;
         if (!same && a[i] != NULL && b[i] != NULL && c->shard->cutover_ns != 0 &&
             strcmp(column->source->type, "json") == 0 &&
             same_json(c, a[i], b[i], &same, err) != ST_OK)

@@ -53,11 +53,7 @@ static enum status try_to_open(struct cutover *c, struct err *err)
     TRY(s->adapter->position(s, &c->current, &is_read_only, err));
     if (s->state == SHARD_FOLLOWING && is_read_only &&
         position_includes(&c->compared, &c->current)) {
-        TRY(shard_begin(s, err));
-        TRY(destination_run(s->destination, err,
-                            "INSERT INTO %s." GUARD_OPEN_SOURCES " VALUES (%d)", s->sql_schema,
-                            s->source->shard));
-        s->state = SHARD_CUT_OVER;
+        TRY(guard_open(s, err));
         s->cutover_ns = c->as_of_ns;
     }
     s->holds = false;

@@ -53,6 +53,10 @@ enum status step_follow(struct shard *s, void *arg, struct err *err)
 
     for (;;) {
         TRY(shard_load(s, err));
+        if (s->state >= SHARD_CUT_OVER && !result->has_started && s->options->recopy.n > 0) {
+            shard_report(s, "not copied again, because it is %s", shard_state_name(s->state));
+            result->has_started = true;
+        }
         if (s->is_held || s->state >= SHARD_CUT_OVER) {
             s->adapter->disconnect(s);
             mono_sleep_until(mono_now() +
@@ -69,7 +73,6 @@ enum status step_follow(struct shard *s, void *arg, struct err *err)
             s->state = SHARD_FOLLOWING;
             TRY(shard_commit(s, err));
         } else {
-            TRY(shard_describe(s, err));
             TRY(s->adapter->replay(s, NULL, err));
         }
     }

@@ -1,6 +1,7 @@
 #include "tools/import/follow/guard.h"
 
 #include "tools/import/error.h"
+#include "tools/import/follow/shard.h"
 #include "tools/import/text.h"
 
 #define GUARD "meridian_import_guard"
@@ -89,6 +90,29 @@ enum status guard_table(struct mrd_conn *c, struct import_plan *p, const struct 
                         struct err *err)
 {
     return destination_transaction(c, add_triggers, &(struct guarding){p, t}, err);
+}
+
+enum status guard_open(struct shard *s, struct err *err)
+{
+    enum status st = shard_begin(s, err);
+
+    s->state = SHARD_CUT_OVER;
+    if (st != ST_OK)
+        return st;
+    return destination_run(s->destination, err, "INSERT INTO %s." GUARD_OPEN_SOURCES " VALUES (%d)",
+                           s->sql_schema, s->source->shard);
+}
+
+enum status guard_close(struct shard *s, struct err *err)
+{
+    enum status st = shard_begin(s, err);
+
+    s->state = SHARD_REVERTING;
+    if (st != ST_OK)
+        return st;
+    return destination_run(s->destination, err,
+                           "DELETE FROM %s." GUARD_OPEN_SOURCES " WHERE source = %d", s->sql_schema,
+                           s->source->shard);
 }
 
 enum status guard_drop(struct mrd_conn *c, const char *sql_schema, struct err *err)

@@ -1,8 +1,10 @@
 #include "tools/import/follow/log_statement.h"
 
+#include <ctype.h>
 #include <xxhash.h>
 
 #include "tools/import/error.h"
+#include "tools/import/mysql_address.h"
 #include "tools/import/statement.h"
 #include "tools/import/text.h"
 
@@ -127,8 +129,19 @@ static enum statement_effect take_xid(struct classifier *c, enum statement_effec
     while (!statement_ended(&c->s)) {
         const struct token *t = statement_take(&c->s);
 
-        c->out->xid = XXH3_64bits_withSeed(t->text, t->len, c->out->xid);
+        c->out->name = XXH3_64bits_withSeed(t->text, t->len, c->out->name);
     }
+    return effect;
+}
+
+/* The names of savepoints ignore case. */
+static enum statement_effect take_savepoint(struct classifier *c, enum statement_effect effect)
+{
+    const struct token *t = statement_take(&c->s);
+
+    for (size_t i = 0; i < t->len; i++)
+        c->out->name =
+            XXH3_64bits_withSeed(&(int){tolower((uint8_t)t->text[i])}, sizeof(int), c->out->name);
     return effect;
 }
 
@@ -149,8 +162,12 @@ static enum statement_effect classify(struct classifier *c)
         return take_xid(c, EFFECT_XA_COMMIT);
     if (statement_accept(s, "XA ROLLBACK"))
         return take_xid(c, EFFECT_XA_ROLLBACK);
+    if (statement_accept(s, "SAVEPOINT"))
+        return take_savepoint(c, EFFECT_SAVEPOINT);
+    if (statement_accept(s, "ROLLBACK TO"))
+        return take_savepoint(c, EFFECT_UNDO);
     if (statement_accept(s, "ROLLBACK"))
-        return statement_ended(s) ? EFFECT_ROLLBACK : EFFECT_UNDO;
+        return statement_ended(s) ? EFFECT_ROLLBACK : EFFECT_WRITE;
     if (statement_at_any(s, "CREATE ALTER DROP RENAME"))
         return classify_definition(c);
     if (statement_accept(s, "TRUNCATE")) {
@@ -158,10 +175,32 @@ static enum statement_effect classify(struct classifier *c)
         (void)take_table(c);
         return if_followed(c, EFFECT_TRUNCATE, false);
     }
-    if (statement_ended(s) || statement_at_any(s, "SAVEPOINT RELEASE XA GRANT REVOKE SET FLUSH "
-                                                  "ANALYZE OPTIMIZE REPAIR INSTALL UNINSTALL"))
+    if (statement_ended(s) || statement_at_any(s, "RELEASE XA GRANT REVOKE SET FLUSH ANALYZE "
+                                                  "OPTIMIZE REPAIR INSTALL UNINSTALL"))
         return EFFECT_NONE;
     return mentions_database(c) ? EFFECT_WRITE : EFFECT_NONE;
+}
+
+/* In another character set, such a name is not recognized. */
+static bool has_wide_names(const struct shard *s)
+{
+    for (size_t i = 0; i < s->tables->n; i++)
+        if (!text_is_ascii(bytes_str(s->tables->items[i].definition->name)))
+            return true;
+    return !text_is_ascii(bytes_str(s->source->address->database));
+}
+
+/* Keeps a statement from being applied or ignored if its session has read it differently. */
+static void heed_settings(const struct shard *s, const struct binlog_event *event,
+                          struct log_statement *out)
+{
+    bool may_miss_table = event->has_other_charset && has_wide_names(s) &&
+                          (out->effect == EFFECT_NONE || out->effect == EFFECT_NEW_TABLE);
+
+    if (may_miss_table || (out->effect == EFFECT_ALTER && event->unusual_setting != NULL)) {
+        out->effect = EFFECT_UNSUPPORTED;
+        out->obstacle = event->unusual_setting;
+    }
 }
 
 void log_statement_classify(const struct shard *s, const struct binlog_event *event,
@@ -183,6 +222,7 @@ void log_statement_classify(const struct shard *s, const struct binlog_event *ev
             &s->server,
             arena_strndup(&c.s.mem, (const char *)event->database.ptr, event->database.len));
         out->effect = classify(&c);
+        heed_settings(s, event, out);
     }
     statement_fini(&c.s);
     lexer_fini(&lexer);
@@ -217,6 +257,60 @@ static enum status read_definitions(struct shard *s, const struct strings *names
     return st;
 }
 
+/* Returns a table of the statement that the event changes too, or NULL. */
+static const char *changed_again(struct shard *s, const struct log_statement *statement,
+                                 const struct binlog_event *event)
+{
+    struct log_statement later;
+    const char *table = NULL;
+
+    log_statement_classify(s, event, &later);
+    for (size_t i = 0; later.effect != EFFECT_TRUNCATE && i < later.tables.n; i++)
+        if (strings_contain(&statement->tables, later.tables.items[i]))
+            table = later.tables.items[i];
+    ARRAY_FINI(&later.tables);
+    return table;
+}
+
+/* The definitions that were just read are those after the statement only if the rest of the log
+ * does not change them. */
+static enum status check_is_last(struct shard *s, const struct log_statement *statement,
+                                 struct err *err)
+{
+    struct gtid_set end = {0}, seen = {0};
+    struct binlog_event event = {0};
+    struct mysql_client *c = NULL;
+    const char *table = NULL;
+    struct binlog log = {0};
+    struct bytes data;
+    enum status st;
+
+    arena_init(&log.mem, 0);
+    gtid_set_assign(&seen, &s->position.gtids);
+    TRY(server_position(&s->server, &end, NULL, err));
+    TRY(server_open_log(&s->server, &seen, &c, err));
+    while (table == NULL) {
+        TRY(mysql_client_event(c, &data, err));
+        TRY(binlog_parse(&log, data, &event, err));
+        if ((event.kind == BINLOG_GTID || event.kind == BINLOG_HEARTBEAT) &&
+            gtid_set_includes(&seen, &end))
+            goto out;
+        if (event.kind == BINLOG_GTID)
+            gtid_set_add(&seen, event.gtid);
+        else if (event.kind == BINLOG_STATEMENT)
+            table = changed_again(s, statement, &event);
+    }
+    (void)import_error(err, "cannot skip a change of table %s, which was changed again later",
+                       table);
+    st = err_hint(err, "Make all changes in Meridian, and follow with --recopy %s.", table);
+out:
+    mysql_client_close(c);
+    binlog_fini(&log);
+    ARRAY_FINI(&end);
+    ARRAY_FINI(&seen);
+    return st;
+}
+
 static enum status explain_stop(struct shard *s, const struct log_statement *statement,
                                 struct bytes sql, const struct gtid *id, struct err *err)
 {
@@ -231,7 +325,9 @@ static enum status explain_stop(struct shard *s, const struct log_statement *sta
                         s->source->shard, gtid);
     }
     (void)import_error(err, "stopped before: %.*s", (int)shown, sql.ptr);
-    if (cause.msg[0] != '\0')
+    if (statement->obstacle != NULL)
+        (void)err_detail(err, "Its meaning depends on its session's %s.", statement->obstacle);
+    else if (cause.msg[0] != '\0')
         (void)err_detail(err, "%s", cause.msg);
     return err_hint(err,
                     "Make the change in Meridian. Then follow with --skip %d/%s if it changes "
@@ -281,12 +377,15 @@ enum status log_statement_apply(struct shard *s, const struct log_statement *sta
     table_set_list(s->tables, &list);
     if (log_statement_is_skipped(s, id)) {
         TRY(read_definitions(s, &statement->tables, &list, err));
+        TRY(check_is_last(s, statement, err));
         TRY(table_set_new(s->source, &list, &tables, err));
         s->state = SHARD_COPYING; /* A renamed table is a new one. */
     } else if (!derive_tables(s, statement, sql, &list, &tables, err)) {
         TRY(explain_stop(s, statement, sql, id, err));
     }
-    TRY(shard_define(s, tables, err));
+    st = shard_define(s, tables, err);
+    if (st == ST_REJECT && statement->effect != EFFECT_WRITE)
+        st = explain_stop(s, statement, sql, id, err);
 out:
     table_set_free(tables);
     ARRAY_FINI(&list);

@@ -12,7 +12,8 @@ enum statement_effect {
     EFFECT_NONE,
     EFFECT_BEGIN,
     EFFECT_COMMIT,
-    EFFECT_ROLLBACK,  /* of the transaction */
+    EFFECT_ROLLBACK, /* of the transaction */
+    EFFECT_SAVEPOINT,
     EFFECT_UNDO,      /* to a savepoint */
     EFFECT_XA_END,    /* of a transaction that is then prepared */
     EFFECT_XA_COMMIT, /* of one that was prepared under an earlier GTID */
@@ -26,7 +27,8 @@ enum statement_effect {
 
 struct log_statement {
     enum statement_effect effect;
-    uint64_t xid;          /* the hash of an XA transaction's name */
+    uint64_t name;         /* the hash of that of an XA transaction or a savepoint */
+    const char *obstacle;  /* the setting for which an ALTER is not applied, or NULL */
     struct strings tables; /* the followed ones that it changes; valid until those are redefined */
 };
 

@@ -204,7 +204,6 @@ static enum status copy_source(struct shard *s, struct err *err)
     if (!same_definitions(&before, &after))
         TRY(err_set(err, ST_RETRY, SQLSTATE_DATA_EXCEPTION, "the source's schema has changed"));
     if (table_set_has_begun(s->tables)) {
-        TRY(shard_describe(s, err));
         TRY(replay_apply(s, &snapshot, err));
         TRY(restart_descendants(s, err));
     }
@@ -295,14 +294,48 @@ static void put_table(struct buf *out, const struct followed_table *t)
     text_put_quoted(out, '`', t->definition->name);
 }
 
+#define COUNT_TRIGGERS \
+    "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = DATABASE()"
+
+/* Only the text of the grants includes those of roles, so this is no proof either way. */
+static enum status warn_of_reverse(struct shard *s, struct err *err)
+{
+    struct server *server = &s->server;
+    bool may_write = false, overrides = false;
+    int64_t n_triggers;
+    enum status st;
+
+    TRY(run(s, COUNT_TRIGGERS, &n_triggers, err));
+    if (n_triggers > 0)
+        shard_report(s, "warning: the way back will require dropping the source's triggers");
+    TRY(mysql_client_query(server->client, "SHOW GRANTS", err));
+    while ((st = mysql_client_fetch(server->client, &server->row, err)) == ST_OK) {
+        const char *grant = row_text(&server->row, 0, &s->mem);
+
+        may_write |= strstr(grant, "ALL PRIVILEGES") != NULL ||
+                     (strstr(grant, "INSERT") != NULL && strstr(grant, "DELETE") != NULL);
+        overrides |= strstr(grant, "ALL PRIVILEGES ON *.*") != NULL ||
+                     strstr(grant, "READ_ONLY ADMIN") != NULL ||
+                     strstr(grant, "CONNECTION_ADMIN") != NULL ||
+                     (strstr(grant, " SUPER") != NULL && !server->is_mariadb);
+    }
+    TRY(st == ST_NOTFOUND ? ST_OK : st);
+    if (!may_write || !overrides)
+        shard_report(s,
+                     "warning: the way back will fail unless its user has INSERT, UPDATE, DELETE, "
+                     "CREATE, TRIGGER and %s",
+                     server->is_mariadb ? "READ_ONLY ADMIN" : "CONNECTION_ADMIN");
+out:
+    return st;
+}
+
 static enum status open_reverse(struct shard *s, struct arena *mem, const char **out_table,
                                 struct err *err)
 {
     int64_t found;
     enum status st;
 
-    TRY(run(s, "SELECT count(*) FROM information_schema.triggers WHERE trigger_schema = DATABASE()",
-            &found, err));
+    TRY(run(s, COUNT_TRIGGERS, &found, err));
     if (found > 0) {
         (void)import_error(err, "the source has triggers, which would change the rows again");
         return err_hint(err, "Drop them until the source is reverted.");
@@ -345,5 +378,6 @@ const struct adapter adapter_mysql = {
                 .put_table = put_table,
                 .quote = '`',
                 .put_value = record_put_source_value,
+                .warn = warn_of_reverse,
                 .open = open_reverse},
 };

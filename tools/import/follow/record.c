@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/json_expression.h"
 #include "tools/import/text.h"
 
 enum status record_from_source(const struct followed_table *t, const struct row *row,
@@ -10,6 +11,7 @@ enum status record_from_source(const struct followed_table *t, const struct row 
 {
     const char **record = arena_alloc(mem, t->target->n_columns * sizeof *record);
     size_t first = t->shard != NULL;
+    enum status st = ST_OK;
 
     ASSERT(first + row->fields.n == t->target->n_columns);
     if (row->oversized || row->unmappable)
@@ -23,17 +25,21 @@ enum status record_from_source(const struct followed_table *t, const struct row 
         struct converted v = convert_value(&c->conversion, row->fields.items[i].form, CHARSET_UTF8,
                                            row_value(row, i), scratch, &hash);
 
-        if (v.problem != NULL) {
-            (void)import_error(err, "table %s: column %s: %s", t->definition->name, c->name,
-                               v.problem);
-            return err_hint(err, "Correct the row at the source, and follow with --recopy %s.",
-                            t->definition->name);
-        }
-        record[first + i] =
-            v.is_null ? NULL : arena_strndup(mem, (const char *)v.text.ptr, v.text.len);
+        if (v.problem != NULL && st == ST_OK)
+            st = import_error(err, "table %s: column %s: %s", t->definition->name, c->name,
+                              v.problem);
+        record[first + i] = v.is_null || v.problem != NULL
+                                ? NULL
+                                : arena_strndup(mem, (const char *)v.text.ptr, v.text.len);
     }
     *out = record;
-    return ST_OK;
+    if (st == ST_OK)
+        return st;
+    (void)err_detail(err, "Its key is %s.", record_key_text(t, record, mem));
+    return err_hint(err,
+                    "Change the column in Meridian; or correct the row at the source, and follow "
+                    "with --recopy %s.",
+                    t->definition->name);
 }
 
 const char **record_from_destination(const struct followed_table *t, struct mrd_rows *rows,
@@ -102,11 +108,6 @@ void record_put_copy_line(struct buf *out, const struct followed_table *t, const
     out->ptr[out->len - 1] = '\n';
 }
 
-static bool has_type(const struct target_column *c, const char *names)
-{
-    return text_in_list(bytes_str(c->source->type), names);
-}
-
 static void put_hex_digits(struct buf *out, const char *text)
 {
     buf_put_str(out, "X'");
@@ -124,11 +125,6 @@ static void put_string(struct buf *out, const char *introducer, struct bytes tex
     buf_put_u8(out, '\'');
 }
 
-static bool consists_of(const char *text, const char *characters)
-{
-    return text[0] != '\0' && text[strspn(text, characters)] == '\0';
-}
-
 void record_put_source_value(struct buf *out, const struct target_column *c, const char *value)
 {
     enum value_kind kind = c->conversion.type.kind;
@@ -141,18 +137,19 @@ void record_put_source_value(struct buf *out, const struct target_column *c, con
         put_hex_digits(out, value);
     else if (kind == VALUE_BOOLEAN)
         buf_put_str(out, text_in_list(bytes_str(value), "t 1") ? "1" : "0");
-    else if (kind == VALUE_BITS && consists_of(value, "01"))
+    else if (kind == VALUE_BITS && text_consists_of(value, "01"))
         buf_printf(out, "b'%s'", value);
-    else if ((kind == VALUE_REAL || kind == VALUE_DOUBLE) && consists_of(value, "0123456789.e+-"))
+    else if ((kind == VALUE_REAL || kind == VALUE_DOUBLE) &&
+             text_consists_of(value, "0123456789.e+-"))
         buf_printf(out, "%.16e", kind == VALUE_REAL ? strtof(value, NULL) : strtod(value, NULL));
-    else if (kind == VALUE_NUMBER && consists_of(value, "0123456789.-") &&
-             !has_type(c, "char varchar enum set"))
+    else if (kind == VALUE_NUMBER && text_consists_of(value, "0123456789.-") &&
+             !source_column_has_type(c->source, "char varchar enum set"))
         buf_put_str(out, value);
     else if (is_date && strcmp(value, "-infinity") == 0)
         buf_put_str(out, "'0000-00-00'");
-    else if ((is_date || kind == VALUE_TIME) && consists_of(value, "0123456789.:+- "))
+    else if ((is_date || kind == VALUE_TIME) && text_consists_of(value, "0123456789.:+- "))
         buf_printf(out, "'%.*s'", (int)strcspn(value, "+"), value); /* both sessions use UTC */
-    else
+    else if (!source_column_has_type(c->source, "json") || !json_put_exact_expression(out, value))
         put_string(out, is_binary ? "" : "_utf8mb4 ", bytes_str(value));
 }
 
@@ -194,7 +191,8 @@ void record_put_source_keys(struct buf *out, const struct followed_table *t, con
             buf_put_str(out, i > first ? " AND " : r > 0 ? " OR " : "");
             put_comparison(out, c, "=", value);
             /* The source's collation can equate keys that differ in the destination. */
-            if (value != NULL && has_type(c, "char varchar tinytext text mediumtext longtext")) {
+            if (value != NULL && source_column_has_type(
+                                     c->source, "char varchar tinytext text mediumtext longtext")) {
                 buf_put_str(out, " AND CAST(CONVERT(");
                 text_put_quoted(out, '`', c->source->name);
                 put_string(out, " USING utf8mb4) AS BINARY) = ", bytes_str(value));
@@ -212,9 +210,10 @@ const char *record_source_successors(const struct followed_table *t, const char 
 
     for (size_t i = 0; i < key->parts.n; i++)
         if (key->parts.items[i].prefix > 0 || record[columns[i]] == NULL ||
-            !has_type(&t->target->columns[columns[i]],
-                      "tinyint smallint mediumint int bigint decimal char varchar binary varbinary "
-                      "date datetime timestamp uuid"))
+            !source_column_has_type(
+                t->target->columns[columns[i]].source,
+                "tinyint smallint mediumint int bigint decimal char varchar binary varbinary "
+                "date datetime timestamp uuid"))
             return NULL;
     for (size_t last = 0; last < key->parts.n; last++) {
         for (size_t i = 0; i <= last; i++) {

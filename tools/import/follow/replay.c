@@ -3,10 +3,11 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/appliers.h"
 #include "tools/import/follow/log_statement.h"
 #include "tools/import/text.h"
 
-enum { HISTORY_WAIT_S = 10 };
+enum { HISTORY_WAIT_S = 10, SAVEPOINTS_S = 10 };
 
 struct replay {
     struct shard *shard;
@@ -22,10 +23,15 @@ struct replay {
         ARRAY_OF(uint64_t)
     } prepared; /* XA transactions that were read, and that have written no followed table */
     int64_t committed_ns;
-    bool is_dirty; /* the position has moved since the last commit */
+    bool is_described; /* the shard's current tables */
+    bool is_dirty;     /* the position has moved since the last commit */
     /* The current transaction of the source. */
     struct gtid id;
     bool is_open, has_begin, has_rows;
+    bool repeats_savepoints;
+    struct {
+        ARRAY_OF(uint64_t)
+    } savepoints; /* their names; savepoint i is "s(i + 1)" in the destination, and "s0" the start */
 };
 
 static enum status flush(struct replay *r, struct err *err)
@@ -35,21 +41,51 @@ static enum status flush(struct replay *r, struct err *err)
     return changes_write(&r->changes, r->shard, err);
 }
 
-static enum status commit(struct replay *r, struct err *err)
+/* `waits`: the commit is complete on return. */
+static enum status commit(struct replay *r, bool waits, struct err *err)
 {
-    enum status st = flush(r, err);
+    enum status st;
 
     ASSERT(!r->has_rows); /* I6 */
-    if (st == ST_OK && r->visit == NULL)
+    if (r->visit == NULL && !waits)
+        st = appliers_commit(r->shard, &r->changes, err);
+    else if ((st = flush(r, err)) == ST_OK && r->visit == NULL)
         st = shard_commit(r->shard, err);
     r->committed_ns = mono_now();
     r->is_dirty = false;
     return st;
 }
 
-static bool is_older(const struct replay *r, int64_t ms)
+static enum status set_savepoint(struct replay *r, struct err *err)
 {
-    return mono_now() - r->committed_ns >= ms * NS_PER_MS;
+    enum status st;
+
+    TRY(flush(r, err));
+    TRY(shard_begin(r->shard, err));
+    TRY(destination_run(r->shard->destination, err, "SAVEPOINT s%zu", r->savepoints.n));
+out:
+    return st;
+}
+
+/* The log has rows that were rolled back only if their transaction has also done something that
+ * cannot be, such as creating a temporary table. Savepoints are common and this is rare, so they are
+ * repeated only for a while after such a transaction, which is read a second time. One that is not
+ * listed was set before the first row. */
+static enum status undo(struct replay *r, const struct log_statement *statement, struct err *err)
+{
+    size_t n = statement->effect == EFFECT_UNDO ? r->savepoints.n : 0;
+
+    if (!r->has_rows || r->visit != NULL)
+        return ST_OK;
+    r->shard->savepoints_until_ns = mono_now() + (int64_t)SAVEPOINTS_S * NS_PER_S;
+    if (!r->repeats_savepoints)
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "a transaction must be read again");
+    while (n > 0 && r->savepoints.items[n - 1] != statement->name)
+        n--;
+    r->savepoints.n = n;
+    changes_clear(&r->changes);
+    return destination_run(r->shard->destination, err, "ROLLBACK TO s%zu", n);
 }
 
 static enum status begin_transaction(struct replay *r, const struct binlog_event *e,
@@ -70,6 +106,8 @@ static enum status begin_transaction(struct replay *r, const struct binlog_event
     r->id = e->gtid;
     r->is_open = true;
     r->has_begin = e->begins_transaction;
+    r->repeats_savepoints = r->visit == NULL && mono_now() < r->shard->savepoints_until_ns;
+    r->savepoints.n = 0;
     return ST_OK;
 }
 
@@ -127,6 +165,17 @@ out:
     return st;
 }
 
+/* The tables are described no earlier, because the destination can have the changes of skipped
+ * statements that precede these rows. Only rows open a transaction, so none is open if that work is
+ * still to do. */
+static enum status begin_rows(struct replay *r, struct err *err)
+{
+    enum status st = r->is_described ? ST_OK : shard_describe(r->shard, err);
+
+    r->is_described = r->has_rows = true;
+    return st == ST_OK && r->repeats_savepoints ? set_savepoint(r, err) : st;
+}
+
 static enum status read_rows(struct replay *r, struct binlog_event *e, struct err *err)
 {
     const struct server *server = &r->shard->server;
@@ -138,7 +187,8 @@ static enum status read_rows(struct replay *r, struct binlog_event *e, struct er
     if (t == NULL || t->phase == PHASE_WAITING ||
         !server_same_name(server, e->table->name, t->definition->name))
         return ST_OK;
-    r->has_rows = true;
+    if (!r->has_rows && (st = begin_rows(r, err)) != ST_OK)
+        return st;
     do
         st = read_change(r, e, t, err);
     while (st == ST_OK && rd_left(&e->rows) > 0);
@@ -162,13 +212,12 @@ static enum status change_schema(struct replay *r, const struct binlog_event *e,
         return err_set(err, ST_RETRY, SQLSTATE_DATA_EXCEPTION, "the source's schema has changed");
     if (r->has_begin && log_statement_is_skipped(s, &r->id) && statement->effect == EFFECT_WRITE)
         return ST_OK;
-    if (!r->has_rows)
-        TRY(commit(r, err));
+    TRY(r->has_rows ? appliers_wait(s, err) : commit(r, true, err));
     if (r->has_begin && statement->effect != EFFECT_WRITE)
         return refuse_transaction(r, "replaces a table", err);
     end_transaction(r, e);
+    r->is_described = false;
     TRY(log_statement_apply(s, statement, e->sql, &r->id, err));
-    TRY(shard_describe(s, err));
 out:
     return st;
 }
@@ -182,7 +231,7 @@ static enum status resolve_prepared(struct replay *r, const struct log_statement
 
     r->has_begin = false;
     for (size_t i = 0; i < r->prepared.n; i++) {
-        if (r->prepared.items[i] == statement->xid) {
+        if (r->prepared.items[i] == statement->name) {
             ARRAY_REMOVE(&r->prepared, i);
             return ST_OK;
         }
@@ -204,17 +253,22 @@ static enum status read_statement(struct replay *r, const struct binlog_event *e
     case EFFECT_BEGIN:
         r->has_begin = true;
         break;
+    case EFFECT_SAVEPOINT:
+        if (r->repeats_savepoints && r->has_rows) {
+            *ARRAY_PUSH(&r->savepoints) = statement.name;
+            st = set_savepoint(r, err);
+        }
+        break;
     case EFFECT_ROLLBACK:
     case EFFECT_UNDO:
-        if (r->has_rows)
-            st = refuse_transaction(r, "has logged rows and then rolled back", err);
+        st = undo(r, &statement, err);
         r->has_begin &= statement.effect == EFFECT_UNDO;
         break;
     case EFFECT_COMMIT:
         r->has_begin = false;
         break;
     case EFFECT_XA_END:
-        *ARRAY_PUSH(&r->prepared) = statement.xid;
+        *ARRAY_PUSH(&r->prepared) = statement.name;
         break;
     case EFFECT_XA_COMMIT:
     case EFFECT_XA_ROLLBACK:
@@ -321,10 +375,10 @@ static enum status read_log(struct replay *r, struct err *err)
                            r->shard->source->shard);
         TRY(st);
         TRY(handle_event(r, &event, err));
-        if (!r->is_open && is_older(r, r->is_dirty ? CHANGES_BATCH_MS : CHANGES_IDLE_MS))
-            TRY(commit(r, err));
+        if (!r->is_open && changes_are_due(&r->changes, r->committed_ns, r->is_dirty))
+            TRY(commit(r, false, err));
     }
-    TRY(commit(r, err));
+    TRY(commit(r, true, err));
 out:
     mysql_client_close(c);
     return st;
@@ -342,13 +396,16 @@ static enum status run(struct replay *r, struct err *err)
     changes_fini(&r->changes);
     row_fini(&r->row);
     ARRAY_FINI(&r->prepared);
+    ARRAY_FINI(&r->savepoints);
     convert_scratch_fini(&r->scratch);
     return st;
 }
 
 enum status replay_apply(struct shard *s, const struct gtid_set *until, struct err *err)
 {
-    return run(&(struct replay){.shard = s, .position = &s->position.gtids, .until = until}, err);
+    struct replay r = {.shard = s, .position = &s->position.gtids, .until = until};
+
+    return shard_end_replay(s, run(&r, err), err);
 }
 
 enum status replay_visit(struct shard *s, struct gtid_set *io_position,

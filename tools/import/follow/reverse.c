@@ -19,6 +19,7 @@
 #include "tools/import/text.h"
 
 enum { ROUND_PAUSE_MS = 200, IDLE_SAVE_S = 60, STATEMENT_BYTES = 1 << 20 };
+enum { REOPEN_POLLS = 100, REOPEN_POLL_MS = 20 };
 
 /* The stored timestamp of a way back that has ended. */
 static const int64_t closed = -1;
@@ -302,13 +303,20 @@ static void reversal_fini(struct reversal *r)
 
 enum status step_reverse(struct shard *s, void *arg, struct err *err)
 {
+    struct step_result *result = arg;
     struct reversal r = {.shard = s, .dialect = &s->adapter->reverse};
+    bool has_written = false;
     enum status st;
 
-    (void)arg;
     arena_init(&r.mem, 0);
     for (;;) {
         TRY(shard_load(s, err));
+        if (!result->has_started && s->state < SHARD_CUT_OVER) {
+            TRY(s->adapter->connect(s, err));
+            TRY(r.dialect->warn(s, err));
+            s->adapter->disconnect(s);
+        }
+        result->has_started = true;
         if (s->state == SHARD_CUT_OVER && r.cutover_ns != s->cutover_ns) {
             TRY(open_source(&r, err));
             shard_report(s, "writing Meridian's changes to the source");
@@ -316,6 +324,12 @@ enum status step_reverse(struct shard *s, void *arg, struct err *err)
         if (s->state == SHARD_CUT_OVER) {
             TRY(shard_describe(s, err));
             TRY(run_round(&r, err));
+            if (!has_written)
+                TRY(destination_run(s->destination, err,
+                                    "UPDATE %s." SHARD_STATUS " SET error = NULL"
+                                    " WHERE source = %d AND error IS NOT NULL",
+                                    s->sql_schema, s->source->shard));
+            has_written = true;
         }
         mono_sleep_until(mono_now() + (int64_t)ROUND_PAUSE_MS * NS_PER_MS);
     }
@@ -344,17 +358,31 @@ static enum status count_lost_columns(struct shard *s, int64_t *io_n, struct err
     return ST_OK;
 }
 
-static enum status close_guard(struct shard *s, struct err *err)
+/* The source is still read-only, so the application can go on in Meridian. Asking a source for its
+ * position until it is read-only restores what keeps it so. */
+static enum status reopen_guard(struct shard *s, struct err *err)
 {
+    struct position current = {0};
+    bool is_read_only = false;
     enum status st;
 
-    TRY(shard_begin(s, err));
-    TRY(destination_run(s->destination, err,
-                        "DELETE FROM %s." GUARD_OPEN_SOURCES " WHERE source = %d", s->sql_schema,
-                        s->source->shard));
-    s->state = SHARD_REVERTING;
-    TRY(shard_commit(s, err));
+    s->adapter->disconnect(s); /* The session of the way back has overridden the setting. */
+    TRY(s->adapter->connect(s, err));
+    for (int i = 0; i < REOPEN_POLLS && !is_read_only; i++) {
+        TRY(s->adapter->position(s, &current, &is_read_only, err));
+        if (!is_read_only)
+            mono_sleep_until(mono_now() + (int64_t)REOPEN_POLL_MS * NS_PER_MS);
+    }
+    if (is_read_only) {
+        TRY(guard_open(s, err));
+        TRY(shard_commit(s, err));
+        if (s->adapter->release_log != NULL)
+            TRY(s->adapter->release_log(s, err));
+    }
+    shard_report(s, is_read_only ? "not reverted: its rows can be written in Meridian again"
+                                 : "not reverted: make the source read-only, and try again");
 out:
+    position_fini(&current);
     return st;
 }
 
@@ -373,7 +401,8 @@ enum status step_revert(struct shard *s, void *arg, struct err *err)
     if (s->state >= SHARD_CUT_OVER) {
         TRY(open_source(&r, err));
         TRY(run_round(&r, err)); /* A backlog or a failure does not stop the application yet. */
-        TRY(close_guard(s, err));
+        TRY(guard_close(s, err));
+        TRY(shard_commit(s, err));
         TRY(destination_status(s->destination, mrd_commit_timestamp(s->destination, &now_ns), err));
         while (r.stored_ns != closed && r.applied_ns < now_ns && s->tables->n > 0)
             TRY(run_round(&r, err));
@@ -387,7 +416,12 @@ enum status step_revert(struct shard *s, void *arg, struct err *err)
         s->state = SHARD_FOLLOWING;
         TRY(shard_commit(s, err));
     }
-    shard_report(s, n_differences == 0 ? "reverted: make the source writable" : "not reverted");
+    if (n_differences == 0)
+        shard_report(s, "reverted: make the source writable");
+    else if (r.stored_ns != closed)
+        TRY(reopen_guard(s, err));
+    else
+        shard_report(s, "not reverted");
     TRY(count_lost_columns(s, &n_differences, err));
     result->is_incomplete = n_differences > 0;
 out:

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "tools/import/error.h"
 #include "tools/import/follow/adapter.h"
+#include "tools/import/follow/appliers.h"
 #include "tools/import/report.h"
 #include "tools/import/text.h"
 #include "tools/import/trust.h"
@@ -113,7 +114,8 @@ static enum status check_source(const struct source *sources, struct mrd_rows *s
 
     if (strcmp(settings, describe_settings(o, mem)) != 0 || i >= o->sources.n) {
         (void)import_error(err, "the move began with other sources or flags");
-        return err_detail(err, "They were: %s.", settings);
+        (void)err_detail(err, "They were: %s.", settings);
+        return err_hint(err, "Give every step the same --table, --shard-by and --shard-column.");
     }
     for (size_t k = 0; k < o->sources.n; k++) {
         if (k == i ? same_database(url, sources[k].name) : strcmp(url, sources[k].name) != 0)
@@ -145,11 +147,30 @@ enum status shards_check(struct mrd_conn *c, const struct source *sources, struc
     return st;
 }
 
+enum status shard_connect(const struct shard *s, struct mrd_conn **out, struct err *err)
+{
+    int64_t is_replica;
+
+    if (destination_connect(s->options->to, out, err) != ST_OK)
+        return err->st;
+    /* The source has run its own triggers and foreign keys already. A policy must cause an error,
+     * and not hide rows. */
+    if (destination_run(*out, err, "SET row_security = off") != ST_OK ||
+        destination_integer(
+            *out, &is_replica, err,
+            "SELECT 1 WHERE current_setting('session_replication_role') = 'replica'") != ST_OK)
+        return err->st;
+    if (!is_replica &&
+        destination_run(*out, err, "SET session_replication_role = replica") != ST_OK)
+        return err_hint(err, "Create a login for the move alone, and as a superuser run ALTER ROLE "
+                             "... SET session_replication_role = replica for it.");
+    return ST_OK;
+}
+
 enum status shard_open(struct shard *s, const struct adapter *adapter, const struct source *source,
                        struct err *err)
 {
     struct buf schema = {0};
-    int64_t is_replica;
 
     *s = (struct shard){.adapter = adapter,
                         .source = source,
@@ -162,25 +183,13 @@ enum status shard_open(struct shard *s, const struct adapter *adapter, const str
     (void)text_of(&schema);
     s->sql_schema = (char *)schema.ptr;
     s->id = random_id();
-    if (destination_connect(s->options->to, &s->destination, err) != ST_OK)
-        return err->st;
-    /* The source has run its own triggers and foreign keys already. A policy must cause an error,
-     * and not hide rows. */
-    if (destination_run(s->destination, err, "SET row_security = off") != ST_OK ||
-        destination_integer(
-            s->destination, &is_replica, err,
-            "SELECT 1 WHERE current_setting('session_replication_role') = 'replica'") != ST_OK)
-        return err->st;
-    if (!is_replica &&
-        destination_run(s->destination, err, "SET session_replication_role = replica") != ST_OK)
-        return err_hint(err, "Create a login for the move alone, and as a superuser run ALTER ROLE "
-                             "... SET session_replication_role = replica for it.");
-    return ST_OK;
+    return shard_connect(s, &s->destination, err);
 }
 
 void shard_close(struct shard *s)
 {
     s->adapter->disconnect(s);
+    appliers_close(s);
     mrd_close(s->destination);
     table_set_free(s->tables);
     position_fini(&s->position);
@@ -214,13 +223,19 @@ static void watch_source(struct shard *s)
         s->adapter->watch(s);
 }
 
-static void abandon_work(struct shard *s)
+static void roll_back(struct shard *s)
 {
-    s->adapter->disconnect(s);
-    s->holds = false;
     if (!mrd_connected(s->destination) || (mrd_txn_state(s->destination) != MRD_IDLE &&
                                            mrd_run(s->destination, "ROLLBACK", NULL) != MRD_OK))
         (void)mrd_reconnect(s->destination); /* if it fails, so does the next attempt */
+}
+
+static void abandon_work(struct shard *s)
+{
+    s->adapter->disconnect(s);
+    appliers_close(s);
+    s->holds = false;
+    roll_back(s);
 }
 
 enum status shard_retry(struct shard *s, shard_work work, void *arg, struct err *err)
@@ -314,6 +329,7 @@ enum status shard_load(struct shard *s, struct err *err)
     s->is_held = mrd_get_bool(rows, 6);
     (void)snprintf(s->slot, sizeof s->slot, "%s", mrd_get_text(rows, 7));
     TRY(position_parse(&s->position, mrd_get_text(rows, 1), err));
+    s->stored_lsn = s->position.lsn;
 out:
     mrd_rows_close(rows);
     if (st == ST_OK)
@@ -336,11 +352,14 @@ static enum status overtaken(struct err *err)
 enum status shard_verify(struct shard *s, struct err *err)
 {
     int64_t is_current = 0;
-    enum status st = destination_integer(s->destination, &is_current, err,
-                                         "SELECT 1 FROM %s." SHARD_STATUS
-                                         " WHERE source = %d AND version = %" PRId64,
-                                         s->sql_schema, s->source->shard, s->version);
+    enum status st = appliers_wait(s, err);
 
+    if (st != ST_OK)
+        return st;
+    st = destination_integer(s->destination, &is_current, err,
+                             "SELECT 1 FROM %s." SHARD_STATUS
+                             " WHERE source = %d AND version = %" PRId64,
+                             s->sql_schema, s->source->shard, s->version);
     if (st != ST_OK && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) != 0)
         return st;
     return is_current ? ST_OK : overtaken(err);
@@ -363,13 +382,20 @@ out:
     return st;
 }
 
+enum status shard_begin_on(const struct shard *s, struct mrd_conn *c, struct err *err)
+{
+    /* A large transaction is written in parts, between which a deferrable key can be violated. */
+    return destination_run(c, err, "BEGIN%s",
+                           s->source->postgres != NULL ? "; SET CONSTRAINTS ALL DEFERRED" : "");
+}
+
 enum status shard_begin(struct shard *s, struct err *err)
 {
-    if (mrd_txn_state(s->destination) != MRD_IDLE)
-        return ST_OK;
-    /* A large transaction is written in parts, between which a deferrable key can be violated. */
-    return destination_run(s->destination, err, "BEGIN%s",
-                           s->source->postgres != NULL ? "; SET CONSTRAINTS ALL DEFERRED" : "");
+    enum status st = appliers_wait(s, err);
+
+    if (st != ST_OK || mrd_txn_state(s->destination) != MRD_IDLE)
+        return st;
+    return shard_begin_on(s, s->destination, err);
 }
 
 static void show_progress(struct shard *s)
@@ -388,13 +414,10 @@ static void show_progress(struct shard *s)
     s->progress_state = s->state;
 }
 
-enum status shard_commit(struct shard *s, struct err *err)
+const char *shard_state_update(struct shard *s)
 {
-    int64_t updated;
-    enum status st;
-
-    TRY(destination_integer(
-        s->destination, &updated, err,
+    return arena_printf(
+        &s->mem,
         "UPDATE %s." SHARD_STATUS " SET version = version + 1, url = %s, state = '%s',"
         " position = '%s', rows_copied = %" PRId64 ", transactions = %" PRId64 ","
         " lag_seconds = %" PRId64 ", cutover_timestamp = %" PRId64 ", updated_at = now(),"
@@ -404,18 +427,60 @@ enum status shard_commit(struct shard *s, struct err *err)
         s->sql_schema, text_quoted(&s->mem, '\'', s->source->name), state_names[s->state],
         position_text(&s->position, &s->mem), s->n_rows_copied, s->n_transactions, s->lag_s,
         s->cutover_ns, s->id, s->holds ? HOLD_END : "NULL", s->retained_bytes, s->source->shard,
-        s->version));
+        s->version);
+}
+
+enum status shard_commit_on(struct mrd_conn *c, const char *update, struct err *err)
+{
+    int64_t updated;
+    enum status st;
+
+    TRY(destination_integer(c, &updated, err, "%s", update));
     TRY(updated ? ST_OK : overtaken(err));
-    if (mrd_txn_state(s->destination) != MRD_IDLE)
-        TRY(destination_run(s->destination, err, "COMMIT"));
-    s->version++;
-    show_progress(s);
-    watch_source(s);
+    if (mrd_txn_state(c) != MRD_IDLE)
+        TRY(destination_run(c, err, "COMMIT"));
 out:
-    arena_reset(&s->mem);
     /* --finish has dropped the table, which the next load finds out. */
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ? overtaken(err)
                                                                                    : st;
+}
+
+void shard_advance(struct shard *s)
+{
+    s->version++;
+    show_progress(s);
+    watch_source(s);
+    arena_reset(&s->mem);
+}
+
+enum status shard_commit(struct shard *s, struct err *err)
+{
+    enum status st;
+
+    TRY(appliers_wait(s, err));
+    TRY(shard_commit_on(s->destination, shard_state_update(s), err));
+    s->stored_lsn = s->position.lsn;
+    shard_advance(s);
+out:
+    return st;
+}
+
+/* Rows that another process has applied meanwhile look like duplicates, so an error counts only if
+ * the stored state is still this process's. */
+enum status shard_end_replay(struct shard *s, enum status st, struct err *err)
+{
+    enum status applied = appliers_wait(s, err);
+    struct err why;
+
+    st = applied != ST_OK ? applied : st;
+    if (st != ST_REJECT)
+        return st;
+    roll_back(s);
+    st = trust_check_schema(s->destination, s->options, &why);
+    if ((st == ST_OK ? shard_verify(s, &why) : st) != ST_RETRY)
+        return ST_REJECT;
+    *err = why;
+    return ST_RETRY;
 }
 
 enum status shard_save_table(struct shard *s, const struct followed_table *t, struct err *err)

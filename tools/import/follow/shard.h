@@ -24,6 +24,7 @@ enum { SLOT_NAME_BYTES = 64 };
 enum shard_state { SHARD_COPYING, SHARD_FOLLOWING, SHARD_CUT_OVER, SHARD_REVERTING };
 
 struct adapter;
+struct appliers;
 struct pg_server;
 
 struct shard {
@@ -33,6 +34,7 @@ struct shard {
     char *sql_schema; /* quoted */
     int64_t id;       /* of this process, as the holder of the shard */
     struct mrd_conn *destination;
+    struct appliers *appliers;  /* NULL until a batch is applied in the background */
     struct server server;       /* of a MySQL source */
     struct pg_server *postgres; /* of a PostgreSQL source, while it is connected */
     struct arena mem;           /* reset by each commit and load */
@@ -40,6 +42,7 @@ struct shard {
     /* The stored state. shard_commit() writes what has changed in memory. */
     enum shard_state state;
     struct position position;
+    uint64_t stored_lsn; /* the last position.lsn that is known to have committed */
     int64_t version, n_rows_copied, n_transactions, lag_s;
     int64_t cutover_ns; /* a timestamp after the last applied change and before the cutover */
     bool is_held;       /* another process is applying the log */
@@ -48,6 +51,8 @@ struct shard {
     int64_t retained_bytes;     /* of its log; -1 if unknown */
     struct table_set *tables;
     uint64_t tables_hash; /* of the rows that `tables` was made from */
+
+    int64_t savepoints_until_ns; /* until then, those of a binary log are repeated */
 
     /* What the adapter remembers about each sequence between the rounds of a cutover. */
     struct {
@@ -71,6 +76,8 @@ enum status shards_check(struct mrd_conn *c, const struct source *sources, struc
 /* Needs shard_close() even if it fails. */
 enum status shard_open(struct shard *s, const struct adapter *adapter, const struct source *source,
                        struct err *err);
+/* Opens another connection like s->destination. The caller closes *out even if it fails. */
+enum status shard_connect(const struct shard *s, struct mrd_conn **out, struct err *err);
 void shard_close(struct shard *s);
 const char *shard_state_name(enum shard_state state);
 
@@ -87,10 +94,22 @@ enum status shard_describe(struct shard *s, struct err *err);
  * commit ends that, and so do some seconds without a commit. */
 enum status shard_hold(struct shard *s, struct err *err);
 
-/* Begins a transaction in the destination unless one is open. */
+/* Begins a transaction in the destination unless one is open. Like shard_commit() and
+ * shard_verify(), it first waits for the appliers. */
 enum status shard_begin(struct shard *s, struct err *err);
 /* Commits the open transaction, if any, together with the state. */
 enum status shard_commit(struct shard *s, struct err *err);
+/* Waits for the appliers when applying the log has ended with `st`, and returns the first error. */
+enum status shard_end_replay(struct shard *s, enum status st, struct err *err);
+
+/* The parts of a transaction, for the appliers. The first two run on any thread. */
+enum status shard_begin_on(const struct shard *s, struct mrd_conn *c, struct err *err);
+enum status shard_commit_on(struct mrd_conn *c, const char *update, struct err *err);
+/* Returns the statement that stores the state, in s->mem. */
+const char *shard_state_update(struct shard *s);
+/* Counts that statement as committed, and resets s->mem. */
+void shard_advance(struct shard *s);
+
 /* Writes the phase of a table in the open transaction. */
 enum status shard_save_table(struct shard *s, const struct followed_table *t, struct err *err);
 /* Extends the destination's schema for new definitions, commits them with the state, and loads

@@ -5,6 +5,7 @@
 #include "tools/import/ddl.h"
 #include "tools/import/error.h"
 #include "tools/import/follow/guard.h"
+#include "tools/import/follow/new_column.h"
 #include "tools/import/report.h"
 #include "tools/import/tables.h"
 #include "tools/import/text.h"
@@ -224,40 +225,6 @@ enum status table_set_check(const struct table_set *set, struct err *err)
     return ST_OK;
 }
 
-/* Returns the value that MySQL gives existing rows in a NOT NULL column without a default. */
-static const char *implicit_default(const struct source_column *c, struct arena *mem)
-{
-    struct bytes type = bytes_str(c->type);
-
-    if (!c->not_null || c->default_kind != DEFAULT_NONE || c->auto_increment || c->generated)
-        return NULL;
-    if (text_in_list(type, "tinyint bool boolean smallint mediumint int integer bigint decimal "
-                           "numeric float double real"))
-        return "'0'";
-    if (text_in_list(type, "char varchar tinytext text mediumtext longtext set varbinary tinyblob "
-                           "blob mediumblob longblob"))
-        return "''";
-    return text_in_list(type, "enum") && c->labels.n > 0
-               ? text_quoted(mem, '\'', c->labels.items[0])
-               : NULL;
-}
-
-/* The source pads, rounds or reorders the literals of some types, or reads them in a time zone. */
-static bool has_known_value(const struct target_column *column, struct arena *mem)
-{
-    const struct source_column *c = column->source;
-    struct bytes value = c->default_value;
-
-    if (c->auto_increment || c->generated || c->updates_time)
-        return false;
-    if (c->default_kind == DEFAULT_NONE)
-        return !c->not_null || implicit_default(c, mem) != NULL;
-    if (c->default_kind != DEFAULT_LITERAL || column->loses_default)
-        return false;
-    return !text_in_list(bytes_str(c->type), "binary set timestamp time year json inet6") &&
-           (value.len == 0 || value.ptr[value.len - 1] != ' ');
-}
-
 enum status table_set_check_new_columns(struct table_set *set, const struct table_set *old,
                                         struct err *err)
 {
@@ -270,7 +237,7 @@ enum status table_set_check_new_columns(struct table_set *set, const struct tabl
 
             if (c->source != NULL &&
                 source_table_column(before->definition, c->source->name) == NULL &&
-                !has_known_value(c, &set->plan.mem))
+                new_column_value(c, &set->plan.mem) == NULL)
                 return import_error(err, "the log does not have the values of the new column %s",
                                     c->name);
         }
@@ -282,6 +249,7 @@ struct extension {
     struct import_plan *plan;
     const struct target_table *table;
     const struct target_table *before; /* NULL if it is new */
+    const char *kept_rows; /* the condition for the source's rows; NULL if they are copied anew */
 };
 
 /* A new unique index waits until all sources have it, because the others' rows may violate it. */
@@ -310,6 +278,41 @@ out:
     return st;
 }
 
+/* Another source, or the user, has added the column first, and has thus given all rows a value. */
+static enum status check_kept_rows(struct mrd_conn *c, const struct extension *x,
+                                   const struct target_column *column, const char *name,
+                                   struct err *err)
+{
+    struct arena *mem = &x->plan->mem;
+    const char *value = new_column_value(column, mem);
+    int64_t differs = 0;
+    enum status st;
+
+    if (x->before == NULL || x->kept_rows == NULL || value == NULL ||
+        source_table_column(x->before->definition, column->source->name) != NULL)
+        return ST_OK;
+    st = destination_integer(c, &differs, err,
+                             "SELECT (%s IS DISTINCT FROM %s)::int FROM %s WHERE %s LIMIT 1",
+                             text_quoted(mem, '"', name), value, x->table->sql_name, x->kept_rows);
+    if (st != ST_OK || !differs)
+        return st;
+    return import_error(err, "column %s exists in Meridian, with another value in the old rows",
+                        column->name);
+}
+
+/* The default stays, because it fills the column in the rows of sources that lack it. */
+static void note_dropped_default(const struct extension *x, const struct target_column *column)
+{
+    const struct source_column *before =
+        x->before != NULL ? source_table_column(x->before->definition, column->source->name) : NULL;
+
+    if (before != NULL && before->default_kind != DEFAULT_NONE &&
+        column->source->default_kind == DEFAULT_NONE)
+        import_plan_note(
+            x->plan, "when all sources have the change, run: ALTER TABLE %s ALTER %s DROP DEFAULT",
+            x->table->sql_name, text_quoted(&x->plan->mem, '"', column->name));
+}
+
 static enum status extend_table(struct mrd_conn *c, void *arg, struct err *err)
 {
     const struct extension *x = arg;
@@ -320,21 +323,24 @@ static enum status extend_table(struct mrd_conn *c, void *arg, struct err *err)
     for (size_t i = 0; i < t->n_columns; i++) {
         const struct target_column *column = &t->columns[i];
         const char *implicit;
-        int64_t exists;
+        int64_t spelling; /* 1: the translated name; 2: the source's; 0: there is no such column */
 
         if (column->source == NULL)
             continue;
-        TRY(destination_integer(c, &exists, err,
-                                "SELECT 1 FROM pg_attribute WHERE attrelid = %s::regclass"
-                                " AND attname IN (%s, %s)",
-                                text_quoted(mem, '\'', t->sql_name),
+        TRY(destination_integer(c, &spelling, err,
+                                "SELECT min(array_position(ARRAY[%s, %s], attname::text))"
+                                " FROM pg_attribute WHERE attrelid = %s::regclass",
                                 text_quoted(mem, '\'', column->name),
-                                text_quoted(mem, '\'', column->source->name)));
-        implicit = implicit_default(column->source, mem);
-        if (!exists)
+                                text_quoted(mem, '\'', column->source->name),
+                                text_quoted(mem, '\'', t->sql_name)));
+        implicit = new_column_implicit_value(column->source, mem);
+        if (spelling == 0)
             TRY(destination_run(c, err, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s%s%s",
                                 t->sql_name, column->sql, implicit != NULL ? " DEFAULT " : "",
                                 implicit != NULL ? implicit : ""));
+        note_dropped_default(x, column);
+        TRY(check_kept_rows(c, x, column, spelling == 2 ? column->source->name : column->name,
+                            err));
     }
     for (size_t i = 0; i < t->indexes.n; i++)
         TRY(add_index(c, x, t->indexes.items[i], err));
@@ -361,7 +367,8 @@ enum status table_set_create(struct table_set *set, const struct table_set *old,
     for (size_t i = 0; i < set->n; i++) {
         struct followed_table *t = &set->items[i];
         const struct followed_table *before = table_set_find(old, t->definition->name);
-        struct extension x = {p, t->target, before != NULL ? before->target : NULL};
+        struct extension x = {p, t->target, before != NULL ? before->target : NULL,
+                              t->phase != PHASE_WAITING ? t->owner : NULL};
 
         if (!is_changed(t, before))
             continue;

@@ -279,6 +279,17 @@ out:
     return st;
 }
 
+static enum status warn_of_reverse(struct shard *s, struct err *err)
+{
+    enum status st = pg_client_run(
+        s->postgres->client, err, "SELECT set_config('session_replication_role', 'replica', true)");
+
+    if (st == ST_REJECT)
+        shard_report(s, "warning: the way back will fail unless its user has SET ON PARAMETER "
+                        "session_replication_role");
+    return st == ST_REJECT ? ST_OK : st;
+}
+
 static enum status open_reverse(struct shard *s, struct arena *mem, const char **out_table,
                                 struct err *err)
 {
@@ -333,5 +344,6 @@ const struct adapter adapter_postgres = {
                 .put_table = put_table,
                 .quote = '"',
                 .put_value = put_value,
+                .warn = warn_of_reverse,
                 .open = open_reverse},
 };

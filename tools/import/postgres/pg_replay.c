@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/import/error.h"
+#include "tools/import/follow/appliers.h"
 #include "tools/import/postgres/pg_schema.h"
 #include "tools/import/postgres/pg_server.h"
 #include "tools/import/postgres/pgoutput.h"
@@ -22,7 +23,6 @@ struct replay {
     struct pg_client *stream;
     uint64_t *lsn;         /* after the last whole transaction that was read */
     uint64_t until;        /* UINT64_MAX for no end */
-    uint64_t stored;       /* the position that has committed; 0 if nothing is applied */
     changes_visitor visit; /* NULL if the changes are applied */
     void *visit_arg;
     /* The definitions are those at `until`, so the log can have older layouts. */
@@ -43,10 +43,11 @@ static bool is_older(int64_t ns, int64_t ms)
 
 static enum status report_status(struct replay *r, bool expects_reply, struct err *err)
 {
+    uint64_t stored = r->visit == NULL ? r->shard->stored_lsn : 0; /* I10 */
     struct buf message = {0};
     enum status st;
 
-    pgoutput_put_status(&message, *r->lsn, r->stored, expects_reply);
+    pgoutput_put_status(&message, *r->lsn, stored, expects_reply);
     st = pg_client_reply(r->stream, buf_bytes(&message), err);
     buf_fini(&message);
     r->reported_ns = mono_now();
@@ -60,15 +61,16 @@ static enum status flush(struct replay *r, struct err *err)
     return changes_write(&r->changes, r->shard, err);
 }
 
-static enum status commit(struct replay *r, struct err *err)
+/* `waits`: the commit is complete on return. */
+static enum status commit(struct replay *r, bool waits, struct err *err)
 {
     enum status st;
 
     ASSERT(!r->is_open); /* I6 */
-    TRY(flush(r, err));
+    if (waits || r->visit != NULL)
+        TRY(flush(r, err));
     if (r->visit == NULL) {
-        TRY(shard_commit(r->shard, err));
-        r->stored = *r->lsn; /* I10 */
+        TRY(waits ? shard_commit(r->shard, err) : appliers_commit(r->shard, &r->changes, err));
         TRY(report_status(r, false, err));
     }
     r->committed_ns = mono_now();
@@ -202,7 +204,9 @@ static enum status find_row(struct replay *r, const struct followed_table *t, co
         *out = earlier->is_deleted ? NULL : earlier->record;
         return ST_OK;
     }
-    st = records_look_up(r->shard->destination, t, &key, 1, &r->changes.mem, &found, err);
+    st = appliers_wait(r->shard, err);
+    if (st == ST_OK)
+        st = records_look_up(r->shard->destination, t, &key, 1, &r->changes.mem, &found, err);
     *out = found.n > 0 ? found.items[0] : NULL;
     ARRAY_FINI(&found);
     return st;
@@ -363,14 +367,13 @@ static enum status read_log(struct replay *r, struct err *err)
 
     while (!is_done(r)) {
         TRY(read_message(r, err));
-        if (r->is_open ||
-            !is_older(r->committed_ns, r->is_dirty ? CHANGES_BATCH_MS : CHANGES_IDLE_MS))
+        if (r->is_open || !changes_are_due(&r->changes, r->committed_ns, r->is_dirty))
             continue;
-        TRY(commit(r, err));
+        TRY(commit(r, false, err));
         if (r->until == UINT64_MAX && is_older(r->polled_ns, SCHEMA_POLL_MS))
             TRY(check_schema(r, err));
     }
-    TRY(commit(r, err));
+    TRY(commit(r, true, err));
 out:
     return st;
 }
@@ -415,10 +418,11 @@ enum status pg_replay_apply(struct shard *s, const struct position *until, struc
     struct replay r = {.shard = s,
                        .lsn = &s->position.lsn,
                        .until = until != NULL ? until->lsn : UINT64_MAX,
-                       .stored = s->position.lsn,
                        .is_catching_up = s->state == SHARD_COPYING};
-    enum status st = r.is_catching_up ? ST_OK : check_schema(&r, err);
+    enum status st = shard_describe(s, err);
 
+    if (st == ST_OK && !r.is_catching_up)
+        st = check_schema(&r, err);
     if (st == ST_OK)
         st = pg_server_open_log(s, &r.stream, err);
     if (st == ST_OK && r.until < *r.lsn) {
@@ -427,13 +431,11 @@ enum status pg_replay_apply(struct shard *s, const struct position *until, struc
                        "the snapshot is older than the applied position");
     }
     if (st == ST_OK)
-        st = run(&r, err);
+        st = shard_end_replay(s, run(&r, err), err);
     /* A row may have failed because a constraint or a type has changed at the source. */
     if (st == ST_REJECT && !r.is_catching_up) {
         struct err ignored; /* The first error is the one to report. */
 
-        if (mrd_txn_state(s->destination) != MRD_IDLE)
-            (void)destination_run(s->destination, &ignored, "ROLLBACK");
         (void)check_schema(&r, &ignored);
     }
     return r.has_new_schema ? return_to_copying(s, err) : st;

@@ -4,6 +4,7 @@
 
 #include "tools/import/error.h"
 #include "tools/import/follow/copy.h"
+#include "tools/import/postgres/pg_defaults.h"
 #include "tools/import/postgres/pg_dump.h"
 #include "tools/import/postgres/pg_replay.h"
 #include "tools/import/postgres/pg_server.h"
@@ -298,13 +299,24 @@ static bool is_done_already(const char *sql, const char *sqlstate)
            (strcmp(sqlstate, "55000") == 0 && alters_table(sql, " ADD GENERATED "));
 }
 
+static bool creates_privileges(const char *sql)
+{
+    return (starts_with(sql, "CREATE ") && !is_late(sql) &&
+            !starts_with(sql, "CREATE EXTENSION")) ||
+           alters_table(sql, " ADD GENERATED ");
+}
+
 /* A statement that the destination refuses is reported, and the others still run. */
 static enum status run_statement(struct sync *y, struct addition *a, const char *sql,
                                  struct err *err)
 {
     struct shard *s = y->shard;
-    enum status st = sql != NULL ? destination_run(s->destination, err, "%s", sql) : ST_OK;
+    enum status st;
 
+    if (sql == NULL)
+        return ST_OK;
+    st = creates_privileges(sql) ? pg_defaults_run_without(s->destination, sql, err)
+                                 : destination_run(s->destination, err, "%s", sql);
     if (st != ST_REJECT || text_in_list(bytes_of(err->sqlstate, 2), "08 53 57 58"))
         return st;
     if (is_done_already(sql, err->sqlstate))
