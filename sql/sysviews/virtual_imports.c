@@ -158,7 +158,7 @@ out:
     return st;
 }
 
-/* pg_read_all_stats sees the moves of all databases, and other roles those that they could query. */
+/* pg_read_all_stats sees the moves of all databases, and other roles those that they may query. */
 static bool is_visible(const struct virtual_source *from, const struct table *t)
 {
     const struct catalog *c = from->catalog;
@@ -220,7 +220,7 @@ static void publish(const struct totals *t, struct metrics *m)
                              "Sources that an error has stopped, and moves that cannot be read."),
                t->n_stopped);
     metric_set(metrics_gauge(m, "meridian_import_rows_copied",
-                             "Rows that those moves have copied from snapshots."),
+                             "Rows that unfinished moves have copied from snapshots."),
                t->rows_copied);
     metric_set(metrics_gauge(m, "meridian_import_lag_seconds",
                              "Longest lag among the sources that are being followed."),

@@ -14,7 +14,7 @@ struct metrics;
 extern const struct virtual_table virtual_imports_view;
 
 void imports_register_gauges(struct metrics *m);
-/* Sets the gauges from the moves of all databases. One that is not read in time counts as stopped. */
+/* Sets the gauges from the moves of all databases. An unreadable one counts as stopped. */
 void imports_update_gauges(struct txn_space *space, const struct catalog *all,
                            const struct txn_patience *how, struct metrics *m);
 

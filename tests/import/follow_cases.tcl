@@ -89,7 +89,7 @@ test follow-1.4 {a comparison names each planted difference, and a cutover refus
 {source 1: table t: row (shard, a, b) = (1, y, 1) is missing in Meridian}} 3\
 {{3 following} {0 following}} 0}
 
-test follow-1.4.1 {meridian.imports and the gauges show the moves, to those who may see them} server {
+test follow-1.4.1 {meridian.imports and the gauges show the moves, within privileges} server {
     sql "SET session_replication_role = replica; UPDATE keyed.t SET u = 7 WHERE a = 'X';
         CREATE ROLE outsider; CREATE SCHEMA imitated AUTHORIZATION outsider; SET ROLE outsider;
         CREATE TABLE imitated.meridian_import_status (source text);
@@ -126,6 +126,18 @@ test follow-1.5 {the actions of foreign keys are repeated} server {
     list [catch_up 1] [compare] [sql "SELECT id, coalesce(z, 0) FROM tree.a ORDER BY 1"] \
         [sql "SELECT z FROM tree.m ORDER BY 1"]
 } {ok 0 {{1 0} {2 6} {3 0}} {5 6}}
+
+# Since 9.6, MySQL logs cascades, and has none for a row that is replaced by one with its key.
+test follow-1.5.1 {they are not repeated if the log has them} server {
+    new_move replaced 1 {
+        CREATE TABLE p (id int PRIMARY KEY, u int UNIQUE, v int);
+        CREATE TABLE c (id int PRIMARY KEY, p int,
+            FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE);
+        INSERT INTO p VALUES (1, 1, 0); INSERT INTO c VALUES (1, 1)}
+    follow 1
+    at 1 "REPLACE INTO p VALUES (1, 1, 1)"
+    list [catch_up 1] [compare]
+} {ok 0}
 
 test follow-1.6 {a copy resumes after its last batch, while the table changes} server {
     new_move resumed 1 {
@@ -244,6 +256,17 @@ test follow-1.12 {no batch commits after one that has failed} server {
     list $stopped [string match {*Its key is (id) = (42000)*} [output follow]] [follow 1] [compare]
 } {32000 1 ok 0}
 
+test follow-1.13 {a chosen type is compared exactly, or refused} server {
+    new_move chosen 1 {CREATE TABLE t (id int PRIMARY KEY, j json, n bigint);
+        INSERT INTO t VALUES (1, '{"b":1,"a":1e2}', 9007199254740993), (2, '{}', 0)}
+    sql "CREATE SCHEMA chosen; CREATE TABLE chosen.t (id int PRIMARY KEY, j jsonb, n float8)"
+    set refused [llength [lines [step --follow] {*column n*cannot be compared exactly}]]
+    sql "ALTER TABLE chosen.t ALTER n TYPE bigint"
+    follow 1
+    sql "SET session_replication_role = replica; UPDATE chosen.t SET j = '1' WHERE id = 2"
+    list $refused [compare]
+} {1 {3 {source 1: table t: row (id) = (2) differs in column j}}}
+
 test follow-2.1 {added tables, columns and indexes reach the shards one after the other} server {
     new_move grown {1 2} {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)} \
         --shard-column shard
@@ -299,23 +322,28 @@ test follow-2.2.2 {so it does if it may store a default in another form than wri
     }
 } {0 0 0 0 0}
 
-test follow-2.2.3 {--skip passes changes that were made in Meridian, unless more have followed} server {
+test follow-2.2.3 {--skip passes a change that was made in Meridian, unless more followed} server {
     new_move migrated 1 {CREATE TABLE t (id int PRIMARY KEY, a int, b int, gone int);
         CREATE TABLE old (id int PRIMARY KEY); INSERT INTO t VALUES (1, 2, 3, 4)}
     follow 1
     at 1 "ALTER TABLE t ADD n int NOT NULL DEFAULT 5; ALTER TABLE t ALTER COLUMN n DROP DEFAULT"
     set result [list [catch_up 1] [string match {*ALTER "n" DROP DEFAULT*} [output follow]]]
-    foreach change {{ALTER TABLE t DROP gone} {DROP TABLE old}} {
+    foreach change {
+        {ALTER TABLE t RENAME COLUMN gone TO went} {ALTER TABLE t DROP went} {DROP TABLE old}
+    } {
         at 1 "$change; UPDATE t SET a = a + 1"
         regexp -- {--skip (\S+)} [await_output follow HINT] - skip
+        if {[string match *RENAME* $change]} {
+            lappend result [llength [lines [step --follow --skip $skip] {*lacks column went*}]]
+        }
         sql "SET search_path = migrated; $change"
         lappend result [follow 1 --skip $skip]
     }
     at 1 "ALTER TABLE t MODIFY n bigint; UPDATE t SET b = 9; ALTER TABLE t MODIFY a int AFTER b"
     regexp -- {--skip (\S+)} [await_output follow HINT] - skip
     list {*}$result [lines [step --follow --skip $skip] *again*] [sql "TABLE migrated.t"]
-} {ok 1 ok ok {{meridian import: source 1: cannot skip a change of table t, which was changed again\
-later}} {{1 4 3 5}}}
+} {ok 1 1 ok ok ok {{meridian import: source 1: cannot skip a change of table t, which was\
+changed again later}} {{1 5 3 5}}}
 
 test follow-2.3 {what the log lacks stops the source, and --recopy goes on} server {
     new_move lacking 1 {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)}
@@ -453,10 +481,11 @@ test follow-3.4.1 {a revert that finds a difference lets the application go on} 
         [expr {[at 1 "SELECT j FROM t"] eq $json}]
 } {1 {{source 1: not reverted: its rows can be written in Meridian again}} ok 0 1}
 
-test follow-3.4.2 {the way back warns early, and ignores a column that Meridian cannot compute} server {
+test follow-3.4.2 {the way back warns early, and ignores an untranslated generated column} server {
     new_move derived 1 {CREATE TABLE t (id int PRIMARY KEY, n int, h char(64) AS (sha2(n, 256)));
         INSERT INTO t (id, n) VALUES (1, 1);
-        CREATE USER reader@'127.0.0.1'; GRANT SELECT, REPLICATION CLIENT ON *.* TO reader@'127.0.0.1'}
+        CREATE USER reader@'127.0.0.1';
+        GRANT SELECT, REPLICATION CLIENT ON *.* TO reader@'127.0.0.1'}
     follow 1
     set mover $move
     set move [string map {mover@ reader@} $move]
@@ -526,8 +555,10 @@ test follow-3.8 {an ordinary role can run a whole move} server {
 test follow-4.1 {following continues from a promoted replica} server {
     kill_step follow
     foreach i {1 2} {
+        set is_old [expr {$flavor eq "mariadb" ||
+            [string match 8.0.* [server::run $i "SELECT version()"]]}]
         server::run $i "SET GLOBAL read_only = OFF;
-            [expr {$flavor eq "mariadb" ? "RESET MASTER" : "RESET BINARY LOGS AND GTIDS"}]"
+            [expr {$is_old ? "RESET MASTER" : "RESET BINARY LOGS AND GTIDS"}]"
     }
     server::run 2 [expr {$flavor eq "mariadb" ?
         "CHANGE MASTER TO master_host = '127.0.0.1', master_port = $server::port(1),

@@ -71,7 +71,7 @@ static enum status describe_column(struct import_plan *p, const struct target_ta
         column->type_name = arena_strdup(&p->mem, mrd_get_text(attributes, 1));
         column->is_generated = mrd_get_bool(attributes, 4);
         column->has_sequence = mrd_get_bool(attributes, 3) && how->type.kind == VALUE_NUMBER;
-        if (how->type.kind == VALUE_OPAQUE)
+        if (how->type.kind == VALUE_OPAQUE && p->options->action == ACTION_IMPORT)
             import_plan_note(p, "table %s: the checksum covers only whether column %s (%s) is NULL",
                              t->name, column->name, mrd_get_text(attributes, 1));
         return ST_OK;

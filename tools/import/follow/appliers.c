@@ -230,7 +230,7 @@ static struct applier *add_applier(struct shard *s, struct appliers *set)
     return a;
 }
 
-/* Returns an idle applier, or NULL if there can be none. Opens a connection only if all are busy. */
+/* Returns an idle applier, or NULL if there can be none. It adds one only if all are busy. */
 static struct applier *find_idle(struct shard *s, struct appliers *set)
 {
     struct applier *a;

@@ -50,6 +50,7 @@ enum {
     GTID_IS_STANDALONE = 1,
     ROWS_END_STATEMENT = 1,
     ROWS_SKIP_FOREIGN_KEYS = 2,
+    ROWS_INCLUDE_CASCADES = 16, /* since MySQL 9.6 */
     METADATA_SET_LABELS = 5,
     METADATA_ENUM_LABELS = 6,
     STATEMENT_TABLES_MAX = 4096
@@ -134,7 +135,8 @@ static void parse_rows(struct binlog *log, unsigned type, struct rd *r, struct b
     bool is_whole;
 
     log->statement_ended = (flags & ROWS_END_STATEMENT) != 0;
-    e->checks_foreign_keys = (flags & ROWS_SKIP_FOREIGN_KEYS) == 0;
+    e->hides_cascades = (flags & ROWS_SKIP_FOREIGN_KEYS) == 0 &&
+                        (type < WRITE_ROWS || (flags & ROWS_INCLUDE_CASCADES) == 0);
     for (size_t i = 0; i < log->tables.n; i++)
         if (log->tables.items[i].id == id)
             e->table = &log->tables.items[i];
@@ -193,9 +195,10 @@ static void parse_settings(struct rd r, struct binlog_event *e)
         } else if (code == SETTING_SQL_MODE) {
             e->unusual_setting = mode_matters(rd_u64(&r), e->sql) ? "sql_mode" : NULL;
         } else {
+            unsigned client = rd_u16(&r), connection = rd_u16(&r);
+
             e->has_other_charset = code == SETTING_CHARSETS && !text_is_ascii(e->sql) &&
-                                   !(is_utf8_collation(rd_u16(&r)) && /* of the client */
-                                     is_utf8_collation(rd_u16(&r)));  /* of the connection */
+                                   !(is_utf8_collation(client) && is_utf8_collation(connection));
             break;
         }
     }

@@ -51,7 +51,7 @@ struct binlog_event {
     const char *unusual_setting; /* of the session, which gives `sql` another meaning; or NULL */
     bool has_other_charset;      /* that setting is a character set other than UTF-8 */
     struct binlog_table *table;
-    bool checks_foreign_keys;
+    bool hides_cascades;  /* the source has run the actions of foreign keys without logging them */
     const char *obstacle; /* why the rows cannot be read, or NULL */
     size_t n_columns;
     struct rd rows; /* those not read yet; an update has the old and the new one in turn */

@@ -25,7 +25,7 @@ static void report_difference(struct comparison *c, const struct followed_table 
                      record_key_text(t, record, &c->mem), what);
 }
 
-/* MySQL normalizes the JSON that the way back writes. */
+/* A jsonb column normalizes JSON, and so does MySQL with what the way back writes. */
 static enum status same_json(struct comparison *c, const char *a, const char *b, bool *out,
                              struct err *err)
 {
@@ -43,14 +43,16 @@ static enum status compare_columns(struct comparison *c, const struct followed_t
 {
     for (size_t i = t->shard != NULL; i < t->target->n_columns; i++) {
         const struct target_column *column = &t->target->columns[i];
-        bool same =
-            same_text(a[i], b[i]) || record_hash_value(t, a, i, 0) == record_hash_value(t, b, i, 0);
+        bool is_jsonb = column->conversion.type.kind == VALUE_OPAQUE;
+        bool is_normalized =
+            is_jsonb || (c->shard->cutover_ns != 0 && strcmp(column->source->type, "json") == 0);
+        bool same = same_text(a[i], b[i]) ||
+                    (!is_jsonb && record_hash_value(t, a, i, 0) == record_hash_value(t, b, i, 0));
 
         /* Such a column is out of date in Meridian, which must not block the way back. */
         same |= c->shard->state == SHARD_REVERTING && column->source->generated &&
                 !column->is_generated;
-        if (!same && a[i] != NULL && b[i] != NULL && c->shard->cutover_ns != 0 &&
-            strcmp(column->source->type, "json") == 0 &&
+        if (!same && a[i] != NULL && b[i] != NULL && is_normalized &&
             same_json(c, a[i], b[i], &same, err) != ST_OK)
             return err->st;
         if (!same) {

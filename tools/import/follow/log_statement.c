@@ -39,7 +39,8 @@ static bool take_table(struct classifier *c)
     }
     t = is_ours ? table_set_find(c->shard->tables, name) : NULL;
     if (t != NULL && t->phase != PHASE_WAITING &&
-        server_same_name(server, name, t->definition->name))
+        server_same_name(server, name, t->definition->name) &&
+        !strings_contain(&c->out->tables, t->definition->name))
         *ARRAY_PUSH(&c->out->tables) = t->definition->name;
     return is_ours;
 }
@@ -314,7 +315,7 @@ out:
 static enum status explain_stop(struct shard *s, const struct log_statement *statement,
                                 struct bytes sql, const struct gtid *id, struct err *err)
 {
-    const char *table = statement->tables.n > 0 ? statement->tables.items[0] : "TABLE";
+    const char *tables = statement->tables.n > 0 ? statement->tables.items[0] : "TABLE";
     const char *gtid = gtid_text(id, &s->mem);
     size_t shown = sql.len < SHOWN_BYTES_MAX ? sql.len : SHOWN_BYTES_MAX;
     const struct err cause = *err;
@@ -324,6 +325,8 @@ static enum status explain_stop(struct shard *s, const struct log_statement *sta
         return err_hint(err, "Follow with --skip %d/%s, and --recopy for each table that it wrote.",
                         s->source->shard, gtid);
     }
+    for (size_t i = 1; i < statement->tables.n; i++)
+        tables = arena_printf(&s->mem, "%s --recopy %s", tables, statement->tables.items[i]);
     (void)import_error(err, "stopped before: %.*s", (int)shown, sql.ptr);
     if (statement->obstacle != NULL)
         (void)err_detail(err, "Its meaning depends on its session's %s.", statement->obstacle);
@@ -332,7 +335,7 @@ static enum status explain_stop(struct shard *s, const struct log_statement *sta
     return err_hint(err,
                     "Make the change in Meridian. Then follow with --skip %d/%s if it changes "
                     "no value, or else with --recopy %s.",
-                    s->source->shard, gtid, table);
+                    s->source->shard, gtid, tables);
 }
 
 static void edit_definition(struct shard *s, enum statement_effect effect, struct bytes sql,

@@ -31,7 +31,7 @@ struct replay {
     bool repeats_savepoints;
     struct {
         ARRAY_OF(uint64_t)
-    } savepoints; /* their names; savepoint i is "s(i + 1)" in the destination, and "s0" the start */
+    } savepoints; /* their names; in the destination they are s1, s2 and so on, after s0 */
 };
 
 static enum status flush(struct replay *r, struct err *err)
@@ -68,9 +68,9 @@ out:
 }
 
 /* The log has rows that were rolled back only if their transaction has also done something that
- * cannot be, such as creating a temporary table. Savepoints are common and this is rare, so they are
- * repeated only for a while after such a transaction, which is read a second time. One that is not
- * listed was set before the first row. */
+ * cannot be, such as creating a temporary table. Savepoints are common and this is rare, so they
+ * are repeated only for a while after such a transaction, which is read a second time. One that is
+ * not listed was set before the first row. */
 static enum status undo(struct replay *r, const struct log_statement *statement, struct err *err)
 {
     size_t n = statement->effect == EFFECT_UNDO ? r->savepoints.n : 0;
@@ -149,7 +149,7 @@ static enum status read_change(struct replay *r, struct binlog_event *e,
         TRY(read_record(r, e, t, &old, err));
     if (e->kind != BINLOG_DELETE)
         TRY(read_record(r, e, t, &new, err));
-    if (old != NULL && r->visit == NULL && e->checks_foreign_keys &&
+    if (old != NULL && r->visit == NULL && e->hides_cascades &&
         cascade_is_needed(r->shard, t, old, new)) {
         if (r->changes.list.n > 0) {
             e->rows = start;

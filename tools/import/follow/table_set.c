@@ -90,6 +90,21 @@ void table_set_free(struct table_set *set)
     free(set);
 }
 
+/* A comparison rounds the source's value to the column's type, and would miss what that loses. */
+static bool is_comparable(const struct target_column *c)
+{
+    enum value_kind kind = c->conversion.type.kind;
+
+    if (c->source != NULL && kind == VALUE_REAL)
+        return source_column_has_type(c->source, "float tinyint smallint mediumint");
+    if (c->source != NULL && kind == VALUE_DOUBLE)
+        return source_column_has_type(c->source,
+                                      "float double real tinyint smallint mediumint int");
+    return kind != VALUE_OPAQUE ||
+           (c->source != NULL && strcmp(c->type_name, "jsonb") == 0 &&
+            (c->source->holds_json || source_column_has_type(c->source, "json")));
+}
+
 static enum status describe_table(struct table_set *set, struct followed_table *t,
                                   struct mrd_conn *c, struct err *err)
 {
@@ -105,9 +120,12 @@ static enum status describe_table(struct table_set *set, struct followed_table *
         if (t->postgres != NULL && column->source->generated && !column->is_generated)
             return import_error(err, "table %s: column %s is generated only at the source",
                                 t->target->name, column->name);
-        if (column->conversion.type.kind == VALUE_OPAQUE)
-            return import_error(err, "table %s: values of column %s (%s) cannot be compared",
-                                t->target->name, column->name, column->type_name);
+        if (!is_comparable(column)) {
+            (void)import_error(err, "table %s: values of column %s (%s) cannot be compared exactly",
+                               t->target->name, column->name, column->type_name);
+            return err_hint(err,
+                            "Use the type that --dry-run prints, and change it after the move.");
+        }
     }
     t->is_described = true;
     return ST_OK;
@@ -278,7 +296,18 @@ out:
     return st;
 }
 
-/* Another source, or the user, has added the column first, and has thus given all rows a value. */
+static bool has_lost_column(const struct extension *x)
+{
+    const struct source_table *before = x->before->definition;
+
+    for (size_t i = 0; i < before->columns.n; i++)
+        if (source_table_column(x->table->definition, before->columns.items[i].name) == NULL)
+            return true;
+    return false;
+}
+
+/* Another source, or the user, may have added the column first, and given all rows another value. A
+ * column that has replaced another one may be that one under a new name. */
 static enum status check_kept_rows(struct mrd_conn *c, const struct extension *x,
                                    const struct target_column *column, const char *name,
                                    struct err *err)
@@ -289,7 +318,8 @@ static enum status check_kept_rows(struct mrd_conn *c, const struct extension *x
     enum status st;
 
     if (x->before == NULL || x->kept_rows == NULL || value == NULL ||
-        source_table_column(x->before->definition, column->source->name) != NULL)
+        source_table_column(x->before->definition, column->source->name) != NULL ||
+        has_lost_column(x))
         return ST_OK;
     st = destination_integer(c, &differs, err,
                              "SELECT (%s IS DISTINCT FROM %s)::int FROM %s WHERE %s LIMIT 1",
@@ -334,6 +364,9 @@ static enum status extend_table(struct mrd_conn *c, void *arg, struct err *err)
                                 text_quoted(mem, '\'', column->source->name),
                                 text_quoted(mem, '\'', t->sql_name)));
         implicit = new_column_implicit_value(column->source, mem);
+        if (spelling == 0 && x->before != NULL && x->kept_rows != NULL && has_lost_column(x))
+            return import_error(err, "Meridian lacks column %s, which may be a renamed one",
+                                column->name);
         if (spelling == 0)
             TRY(destination_run(c, err, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s%s%s",
                                 t->sql_name, column->sql, implicit != NULL ? " DEFAULT " : "",
