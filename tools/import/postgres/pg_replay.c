@@ -67,15 +67,14 @@ static enum status commit(struct replay *r, bool waits, struct err *err)
     enum status st;
 
     ASSERT(!r->is_open); /* I6 */
-    if (waits || r->visit != NULL)
-        TRY(flush(r, err));
-    if (r->visit == NULL) {
-        TRY(waits ? shard_commit(r->shard, err) : appliers_commit(r->shard, &r->changes, err));
-        TRY(report_status(r, false, err));
-    }
+    if (r->visit == NULL && !waits)
+        st = appliers_commit(r->shard, &r->changes, err);
+    else if ((st = flush(r, err)) == ST_OK && r->visit == NULL)
+        st = shard_commit(r->shard, err);
+    if (st == ST_OK && r->visit == NULL)
+        st = report_status(r, false, err);
     r->committed_ns = mono_now();
     r->is_dirty = false;
-out:
     return st;
 }
 
