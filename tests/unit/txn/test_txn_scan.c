@@ -550,6 +550,8 @@ static bool is_locked(struct txn_space *s, const char *key)
     return st == ST_REJECT;
 }
 
+/* A leader closes a filter after it has answered, so the filters can be replaced only in a world
+ * that has not scanned yet. */
 static void skip_scan_seeks_past_spans_and_locks_them(void **state)
 {
     struct txn_space *leader = world_space(&w, world_leader(&w));
@@ -574,8 +576,6 @@ static void skip_scan_seeks_past_spans_and_locks_them(void **state)
         assert_false(is_locked(leader, o.reverse ? "k00699" : "k00201"));
         txn_free(t);
     }
-    for (size_t i = 0; i < WORLD_NODES; i++)
-        world_space(&w, i)->o.filters = &filters;
 }
 
 int main(void)
