@@ -186,7 +186,6 @@ test follow-1.9 {a follower goes on after a comparison has applied the rows that
     exec kill -STOP $step_pid(follow)
     at 1 "INSERT INTO t VALUES (7, 7)"
     spawn_step comparison --compare
-    sql "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state ~ 'in transaction'"
     await_output comparison "0 differences"
     exec kill -CONT $step_pid(follow)
     at 1 "INSERT INTO t VALUES (8, 8)"
