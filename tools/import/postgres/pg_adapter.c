@@ -303,12 +303,12 @@ static enum status open_reverse(struct shard *s, struct arena *mem, const char *
     TRY(st);
     TRY(pg_client_run(c, err, "SET default_transaction_read_only = off"));
     *out_table = arena_printf(mem, "%s." REVERSE_POSITION_TABLE, s->slot);
-    TRY(pg_fence_create_object(s,
-                               arena_printf(mem,
-                                            "CREATE TABLE IF NOT EXISTS %s (cutover bigint"
-                                            " PRIMARY KEY, applied bigint NOT NULL)",
-                                            *out_table),
-                               err));
+    TRY(pg_server_create_object(s,
+                                arena_printf(mem,
+                                             "CREATE TABLE IF NOT EXISTS %s (cutover bigint"
+                                             " PRIMARY KEY, applied bigint NOT NULL)",
+                                             *out_table),
+                                err));
 out:
     return st;
 }

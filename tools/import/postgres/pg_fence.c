@@ -24,16 +24,6 @@
 #define BEGIN_SQL \
     "BEGIN READ WRITE; SET LOCAL lock_timeout = '5s'; SET LOCAL synchronous_commit = off;"
 
-/* The lock keeps two steps from creating the same objects at the same time. */
-enum status pg_fence_create_object(struct shard *s, const char *statement, struct err *err)
-{
-    return pg_client_run(
-        s->postgres->client, err,
-        "BEGIN READ WRITE; SELECT pg_advisory_xact_lock(hashtextextended('%s', 0));"
-        "CREATE SCHEMA IF NOT EXISTS %s; %s; COMMIT",
-        s->slot, s->slot, statement);
-}
-
 /* Each table has its own transaction, which cannot deadlock with the application's. */
 enum status pg_fence_add(struct shard *s, struct err *err)
 {
@@ -41,7 +31,7 @@ enum status pg_fence_add(struct shard *s, struct err *err)
     struct pg_rows tables;
     enum status st;
 
-    TRY(pg_fence_create_object(s, arena_printf(&p->mem, FUNCTION_SQL, s->slot), err));
+    TRY(pg_server_create_object(s, arena_printf(&p->mem, FUNCTION_SQL, s->slot), err));
     TRY(pg_client_query(p->client, &p->mem, &tables, err, TABLES_SQL, s->slot, "NOT"));
     for (size_t i = 0; i < tables.n; i++)
         TRY(pg_client_run(p->client, err,

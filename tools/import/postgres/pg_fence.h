@@ -10,9 +10,6 @@
 
 #include "tools/import/follow/shard.h"
 
-/* Creates the move's schema at the source unless it exists, and runs `statement` in the same
- * transaction. */
-enum status pg_fence_create_object(struct shard *s, const char *statement, struct err *err);
 /* Adds the triggers that the published tables lack. That waits for their current writers. */
 enum status pg_fence_add(struct shard *s, struct err *err);
 enum status pg_fence_remove(struct shard *s, struct err *err);

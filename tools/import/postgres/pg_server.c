@@ -213,6 +213,16 @@ enum status pg_server_clean_up(struct shard *s, struct err *err)
     return st;
 }
 
+/* The lock keeps two steps from creating the same objects at the same time. */
+enum status pg_server_create_object(struct shard *s, const char *statement, struct err *err)
+{
+    return pg_client_run(
+        s->postgres->client, err,
+        "BEGIN READ WRITE; SELECT pg_advisory_xact_lock(hashtextextended('%s', 0));"
+        "CREATE SCHEMA IF NOT EXISTS %s; %s; COMMIT",
+        s->slot, s->slot, statement);
+}
+
 /* A new slot waits for the transactions that have written. Meanwhile the commits keep this
  * process's hold, and notice another's. Returns the name, position and snapshot in *out. */
 static enum status create_slot(struct shard *s, struct pg_client *c, const char *command,

@@ -43,6 +43,9 @@ void pg_server_watch(struct shard *s);
 enum status pg_server_drop_slot(struct shard *s, struct err *err);
 enum status pg_server_clean_up(struct shard *s, struct err *err);
 
+/* Creates the move's schema at the source unless it exists, and runs `statement` in the same
+ * transaction. */
+enum status pg_server_create_object(struct shard *s, const char *statement, struct err *err);
 /* Creates the publication unless it exists, and adds the tables that it lacks. */
 enum status pg_server_publish(struct shard *s, const struct pg_tables *tables, struct err *err);
 /* Creates the slot, unless there is one that has kept its log. */
