@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/row.h"
 #include "sql/sysviews/virtual.h"
 #include "txn/admin/shown.h"
@@ -45,6 +46,7 @@ static const struct virtual_column columns[N_COLUMNS] = {{"database_name", TYPE_
 struct move {
     const struct table *table;
     const char *database;
+    uint32_t database_id;
     int places[N_COLUMNS]; /* of the columns in the table */
 };
 
@@ -63,6 +65,7 @@ static bool find_move(const struct catalog *all, const struct table *t, struct m
     }
     database = catalog_home(all, catalog_object_by_id(all, t->id));
     out->table = t;
+    out->database_id = database;
     out->database = database == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME
                                                      : catalog_object_by_id(all, database)->name;
     return true;
@@ -238,6 +241,25 @@ void imports_register_gauges(struct metrics *m)
     publish(&(struct totals){0}, m);
 }
 
+/* Only a superuser can give a role the setting that a move needs. A table of any other role is an
+ * imitation, which must neither raise an alert nor use up the time for the real moves. */
+static bool is_real(const struct catalog *all, const struct move *m, struct arena *mem)
+{
+    const struct func_user owner = roles_owner_of(all, m->table, NULL);
+    char room[ROLE_SETTING_PREFIX_MAX];
+    const char *prefixes[] = {role_setting_prefix(m->database_id, room), SETTING_PLAIN};
+
+    for (size_t i = 0; !owner.superuser && i < sizeof prefixes / sizeof *prefixes; i++) {
+        const struct object *setting =
+            catalog_object_of_kind(all, OBJECT_SETTING, owner.role,
+                                   arena_printf(mem, "%ssession_replication_role", prefixes[i]));
+
+        if (setting != NULL)
+            return strcasecmp(setting->comment, "replica") == 0;
+    }
+    return owner.superuser;
+}
+
 void imports_update_gauges(struct txn_space *space, const struct catalog *all,
                            const struct txn_patience *how, struct metrics *m)
 {
@@ -250,7 +272,7 @@ void imports_update_gauges(struct txn_space *space, const struct catalog *all,
         struct virtual_rows rows = {.mem = &mem, .n_columns = N_COLUMNS};
         struct err ignored; /* The next round is soon. */
 
-        if (!find_move(all, all->tables[i], &move))
+        if (!find_move(all, all->tables[i], &move) || !is_real(all, &move, &mem))
             continue;
         if (mono_now() >= how->deadline_mono_ns ||
             read_move(space, &move, how, &rows, &ignored) != ST_OK) {

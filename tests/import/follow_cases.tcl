@@ -94,6 +94,9 @@ test follow-1.4.1 {meridian.imports and the gauges show the moves, within privil
         CREATE ROLE outsider; CREATE SCHEMA imitated AUTHORIZATION outsider; SET ROLE outsider;
         CREATE TABLE imitated.meridian_import_status (source text);
         INSERT INTO imitated.meridian_import_status VALUES ('x')"
+    sql "CREATE SCHEMA copied AUTHORIZATION outsider;
+        CREATE TABLE copied.meridian_import_status AS TABLE keyed.meridian_import_status;
+        ALTER TABLE copied.meridian_import_status OWNER TO outsider"
     compare
     kill_step follow
     set gauge "SELECT value FROM meridian.cluster_metrics WHERE name = 'meridian_import"
@@ -101,13 +104,20 @@ test follow-1.4.1 {meridian.imports and the gauges show the moves, within privil
         expr {[sql "${gauge}_differences'"] == 1 && [sql "SELECT min(lag_seconds)
             FROM meridian.imports WHERE schema_name = 'keyed'"] > 1}
     }
-    set count "SET ROLE outsider; SELECT count(*) FROM meridian.imports"
+    set count "SET ROLE outsider; SELECT count(*) FROM meridian.imports
+        WHERE schema_name <> 'copied'"
     list [sql "SELECT database_name, source, state, differences FROM meridian.imports
             WHERE schema_name = 'keyed'"] \
         [sql "${gauge}_sources'"] [sql $count] \
         [sql "GRANT SELECT ON keyed.meridian_import_status TO outsider; $count"] \
         [sql "GRANT USAGE ON SCHEMA keyed TO outsider; $count"]
 } {{{meridian 1 following 1} {meridian 2 following 0}} 3 0 0 2}
+
+test follow-1.4.2 {the gauges count the move of a role that a superuser has allowed one} server {
+    sql "ALTER ROLE outsider SET session_replication_role = replica"
+    cluster::wait "the role's move" 60000 {expr {[sql "${gauge}_sources'"] != 3}}
+    list [sql "${gauge}_sources'"] [sqlstate "DROP SCHEMA copied CASCADE"]
+} {5 ok}
 
 test follow-1.5 {the actions of foreign keys are repeated} server {
     new_move tree 1 {
@@ -344,6 +354,16 @@ test follow-2.2.3 {--skip passes a change that was made in Meridian, unless more
 } {ok 1 1 ok ok ok {{meridian import: source 1: cannot skip a change of table t, which was\
 changed again later}} {{1 5 3 5}}}
 
+test follow-2.2.4 {a table that a migration has left behind is named} server {
+    new_move ghost 1 {CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE t_new LIKE t;
+        INSERT INTO t_new VALUES (1)}
+    follow 1
+    at 1 "RENAME TABLE t TO t_old, t_new TO t"
+    await_output follow HINT
+    list [follow 1 --recopy t --recopy t_new] \
+        [regexp -all -inline {table \w+ is gone} [output follow]] [compare] [sql "TABLE ghost.t"]
+} {ok {{table t_new is gone}} 0 1}
+
 test follow-2.3 {what the log lacks stops the source, and --recopy goes on} server {
     new_move lacking 1 {CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 1)}
     follow 1
@@ -498,6 +518,16 @@ test follow-3.4.2 {the way back warns early, and ignores an untranslated generat
 } {0 1}
 
 # MySQL logs cascades since 9.6, and then no row is missed.
+test follow-3.4.3 {an interval with days goes back as a time, also in a key} server {
+    new_move timed 1 {CREATE TABLE t (k time PRIMARY KEY, v time(6));
+        INSERT INTO t VALUES ('48:00', 0)}
+    follow 1
+    cut_over 1
+    sql "DELETE FROM timed.t; INSERT INTO timed.t VALUES ('1 day', '-1 day 02:00:00.25'),
+        ('2 days', '1 day -00:00:00.000001'), ('-3 days -00:01', '34 days 22:59:59')"
+    list [lindex [step --revert 1] 0] [join [at 1 "SELECT CONCAT(k, '/', v) FROM t ORDER BY k"]]
+} {0 {-72:01:00/838:59:59.000000 24:00:00/-21:59:59.750000 48:00:00/23:59:59.999999}}
+
 test follow-3.5 {no row that a cascade has missed gets through a cutover} server {
     new_move accents 1 {
         CREATE TABLE p (k varchar(9) PRIMARY KEY);

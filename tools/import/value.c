@@ -1,5 +1,6 @@
 #include "tools/import/value.h"
 
+#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <xxhash.h>
@@ -7,6 +8,7 @@
 #include "tools/import/text.h"
 
 enum { FRACTION_DIGITS_MAX = 6, FLOAT_BYTES_MAX = 400, UUID_DIGITS = 32 };
+enum { SECONDS_PER_DAY = 86400, US_PER_SECOND = 1000000 };
 
 static const char too_precise[] = "more digits after the point than the column holds";
 
@@ -239,6 +241,42 @@ static const char *hash_time(struct bytes text, int precision, uint64_t *io_hash
     return fraction.len > (size_t)precision ? too_precise : NULL;
 }
 
+/* Reads "-1 days +02:00:00.5" or "1 day", and returns the microseconds. */
+static int64_t read_days_and_time(struct rd *r)
+{
+    struct bytes fraction = bytes_str("");
+    int64_t sign = accept(r, '-') ? -1 : 1, us;
+    int64_t days_us = sign * read_integer(r, 1, 3) * SECONDS_PER_DAY * US_PER_SECOND;
+
+    for (const char *unit = " day"; *unit != '\0'; unit++)
+        expect(r, *unit);
+    (void)accept(r, 's');
+    if (!accept(r, ' '))
+        return days_us;
+    sign = !accept(r, '+') && accept(r, '-') ? -1 : 1;
+    us = read_time(r, &fraction);
+    for (size_t i = 0; i < FRACTION_DIGITS_MAX; i++)
+        us = us * 10 + (i < fraction.len ? fraction.ptr[i] - '0' : 0);
+    return days_us + sign * us;
+}
+
+const char *value_from_server(struct value_type type, const char *text, struct arena *mem)
+{
+    struct rd r;
+    int64_t us, seconds;
+
+    if (type.kind != VALUE_TIME)
+        return arena_strdup(mem, text);
+    r = rd_of(bytes_str(text));
+    us = read_days_and_time(&r);
+    if (r.bad || rd_left(&r) > 0)
+        return arena_strdup(mem, text);
+    seconds = imaxabs(us) / US_PER_SECOND;
+    return arena_printf(mem, "%s%02" PRId64 ":%02d:%02d.%06d", us < 0 ? "-" : "", seconds / 3600,
+                        (int)(seconds / 60 % 60), (int)(seconds % 60),
+                        (int)(imaxabs(us) % US_PER_SECOND));
+}
+
 /* Reads YYYY-MM-DD and returns its day number, or -1 if the calendar has no such day. */
 static int64_t read_date(struct rd *r)
 {
@@ -274,7 +312,6 @@ static int64_t read_zone(struct rd *r)
 
 static const char *hash_timestamp(struct bytes text, struct value_type type, uint64_t *io_hash)
 {
-    enum { SECONDS_PER_DAY = 86400 };
     struct rd r = rd_of(text);
     struct bytes fraction = bytes_str("");
     int64_t day = read_date(&r), seconds = 0, zone = 0;

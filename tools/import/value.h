@@ -7,6 +7,7 @@
 #ifndef MRD_TOOLS_IMPORT_VALUE_H
 #define MRD_TOOLS_IMPORT_VALUE_H
 
+#include "base/arena.h"
 #include "base/bytes.h"
 
 enum value_kind {
@@ -37,5 +38,9 @@ struct value_type value_type_named(const char *name, bool from_mysql);
 /* Mixes a value into the hash of its row. Returns NULL, or why the text cannot be stored. */
 const char *value_hash(struct value_type type, struct bytes text, uint64_t *io_hash);
 void value_hash_null(uint64_t *io_hash);
+
+/* Copies a value that the server has printed. An interval's days become hours, as MySQL's TIME
+ * needs them. */
+const char *value_from_server(struct value_type type, const char *text, struct arena *mem);
 
 #endif

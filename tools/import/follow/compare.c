@@ -235,7 +235,9 @@ static enum status require_following(const struct shard *s, struct err *err)
     if (s->state == SHARD_FOLLOWING)
         return ST_OK;
     (void)import_error(err, "its state is \"%s\", not \"following\"", shard_state_name(s->state));
-    return s->state == SHARD_COPYING ? err_hint(err, "Let --follow complete the copy.") : err->st;
+    if (s->state != SHARD_COPYING)
+        return err->st;
+    return err_hint(err, "Let --follow complete the copy. SHOW IMPORTS says if it has stopped.");
 }
 
 /* The follower may be past any position that is chosen while it runs. So this process takes its

@@ -48,7 +48,9 @@ const char **record_from_destination(const struct followed_table *t, struct mrd_
     const char **record = arena_alloc(mem, t->target->n_columns * sizeof *record);
 
     for (size_t i = 0; i < t->target->n_columns; i++)
-        record[i] = mrd_is_null(rows, i) ? NULL : arena_strdup(mem, mrd_get_text(rows, i));
+        record[i] = mrd_is_null(rows, i) ? NULL
+                                         : value_from_server(t->target->columns[i].conversion.type,
+                                                             mrd_get_text(rows, i), mem);
     return record;
 }
 

@@ -234,7 +234,8 @@ static enum status read_keys(struct reversal *r, const struct followed_table *t,
             continue;
         key = arena_zalloc(mem, t->target->n_columns * sizeof *key);
         for (size_t i = 0; i < t->n_key; i++)
-            key[t->key[i]] = arena_strdup(mem, mrd_get_text(rows, 2 + i));
+            key[t->key[i]] = value_from_server(t->target->columns[t->key[i]].conversion.type,
+                                               mrd_get_text(rows, 2 + i), mem);
         *ARRAY_PUSH(out) = key;
     }
     mrd_rows_close(rows);

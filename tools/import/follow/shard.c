@@ -504,11 +504,35 @@ out:
     return st;
 }
 
+/* The source has dropped or renamed such a table, as tools like gh-ost do with their copies. */
+static enum status note_left_tables(struct shard *s, const struct table_set *tables,
+                                    struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < s->tables->n; i++) {
+        const struct followed_table *t = &s->tables->items[i];
+        int64_t exists;
+
+        if (table_set_find(tables, t->definition->name) != NULL)
+            continue;
+        TRY(destination_integer(s->destination, &exists, err,
+                                "SELECT (to_regclass(%s) IS NOT NULL)::int",
+                                text_quoted(&s->mem, '\'', t->target->sql_name)));
+        if (exists)
+            shard_report(s, "note: table %s is gone from this source, but stays in Meridian",
+                         t->target->name);
+    }
+out:
+    return st;
+}
+
 enum status shard_define(struct shard *s, struct table_set *tables, struct err *err)
 {
     enum status st;
 
     TRY(s->adapter->create_tables(s, tables, err));
+    TRY(note_left_tables(s, tables, err));
     TRY(shard_begin(s, err));
     TRY(destination_run(s->destination, err, "DELETE FROM %s." SHARD_TABLES " WHERE source = %d",
                         s->sql_schema, s->source->shard));
