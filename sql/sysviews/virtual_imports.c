@@ -1,5 +1,7 @@
 #include "sql/sysviews/virtual_imports.h"
 
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "sql/catalog/rights.h"
@@ -46,11 +48,30 @@ static const struct virtual_column columns[N_COLUMNS] = {{"database_name", TYPE_
 struct move {
     const struct table *table;
     const char *database;
-    uint32_t database_id;
     int places[N_COLUMNS]; /* of the columns in the table */
 };
 
-/* Returns false if the table does not have the name and the columns of a status table. */
+/* Only a superuser can give a role the setting that a move needs. A table of any other role is an
+ * imitation, which must neither raise an alert nor use up the time for the real moves. */
+static bool has_mover_as_owner(const struct catalog *all, const struct table *t, uint32_t database)
+{
+    static const char setting_name[] = "session_replication_role";
+    const struct func_user owner = roles_owner_of(all, t, NULL);
+    char room[ROLE_SETTING_PREFIX_MAX], name[sizeof room + sizeof setting_name];
+    const char *prefixes[] = {role_setting_prefix(database, room), SETTING_PLAIN};
+
+    for (size_t i = 0; !owner.superuser && i < sizeof prefixes / sizeof *prefixes; i++) {
+        const struct object *setting;
+
+        (void)snprintf(name, sizeof name, "%s%s", prefixes[i], setting_name);
+        setting = catalog_object_of_kind(all, OBJECT_SETTING, owner.role, name);
+        if (setting != NULL)
+            return strcasecmp(setting->comment, "replica") == 0;
+    }
+    return owner.superuser;
+}
+
+/* Returns false if the table lacks the name, the columns or the owner of a status table. */
 static bool find_move(const struct catalog *all, const struct table *t, struct move *out)
 {
     uint32_t database;
@@ -65,10 +86,9 @@ static bool find_move(const struct catalog *all, const struct table *t, struct m
     }
     database = catalog_home(all, catalog_object_by_id(all, t->id));
     out->table = t;
-    out->database_id = database;
     out->database = database == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME
                                                      : catalog_object_by_id(all, database)->name;
-    return true;
+    return has_mover_as_owner(all, t, database);
 }
 
 static bool has_state(const struct datum *row, const char *state)
@@ -241,25 +261,6 @@ void imports_register_gauges(struct metrics *m)
     publish(&(struct totals){0}, m);
 }
 
-/* Only a superuser can give a role the setting that a move needs. A table of any other role is an
- * imitation, which must neither raise an alert nor use up the time for the real moves. */
-static bool is_real(const struct catalog *all, const struct move *m, struct arena *mem)
-{
-    const struct func_user owner = roles_owner_of(all, m->table, NULL);
-    char room[ROLE_SETTING_PREFIX_MAX];
-    const char *prefixes[] = {role_setting_prefix(m->database_id, room), SETTING_PLAIN};
-
-    for (size_t i = 0; !owner.superuser && i < sizeof prefixes / sizeof *prefixes; i++) {
-        const struct object *setting =
-            catalog_object_of_kind(all, OBJECT_SETTING, owner.role,
-                                   arena_printf(mem, "%ssession_replication_role", prefixes[i]));
-
-        if (setting != NULL)
-            return strcasecmp(setting->comment, "replica") == 0;
-    }
-    return owner.superuser;
-}
-
 void imports_update_gauges(struct txn_space *space, const struct catalog *all,
                            const struct txn_patience *how, struct metrics *m)
 {
@@ -272,7 +273,7 @@ void imports_update_gauges(struct txn_space *space, const struct catalog *all,
         struct virtual_rows rows = {.mem = &mem, .n_columns = N_COLUMNS};
         struct err ignored; /* The next round is soon. */
 
-        if (!find_move(all, all->tables[i], &move) || !is_real(all, &move, &mem))
+        if (!find_move(all, all->tables[i], &move))
             continue;
         if (mono_now() >= how->deadline_mono_ns ||
             read_move(space, &move, how, &rows, &ignored) != ST_OK) {

@@ -104,8 +104,7 @@ test follow-1.4.1 {meridian.imports and the gauges show the moves, within privil
         expr {[sql "${gauge}_differences'"] == 1 && [sql "SELECT min(lag_seconds)
             FROM meridian.imports WHERE schema_name = 'keyed'"] > 1}
     }
-    set count "SET ROLE outsider; SELECT count(*) FROM meridian.imports
-        WHERE schema_name <> 'copied'"
+    set count "SET ROLE outsider; SELECT count(*) FROM meridian.imports"
     list [sql "SELECT database_name, source, state, differences FROM meridian.imports
             WHERE schema_name = 'keyed'"] \
         [sql "${gauge}_sources'"] [sql $count] \
@@ -113,11 +112,11 @@ test follow-1.4.1 {meridian.imports and the gauges show the moves, within privil
         [sql "GRANT USAGE ON SCHEMA keyed TO outsider; $count"]
 } {{{meridian 1 following 1} {meridian 2 following 0}} 3 0 0 2}
 
-test follow-1.4.2 {the gauges count the move of a role that a superuser has allowed one} server {
+test follow-1.4.2 {a status table counts once its owner may run a move} server {
     sql "ALTER ROLE outsider SET session_replication_role = replica"
     cluster::wait "the role's move" 60000 {expr {[sql "${gauge}_sources'"] != 3}}
-    list [sql "${gauge}_sources'"] [sqlstate "DROP SCHEMA copied CASCADE"]
-} {5 ok}
+    list [sql "${gauge}_sources'"] [sql $count] [sqlstate "DROP SCHEMA copied CASCADE"]
+} {5 4 ok}
 
 test follow-1.5 {the actions of foreign keys are repeated} server {
     new_move tree 1 {

@@ -195,7 +195,8 @@ static enum status insert_chunk(struct reversal *r, const struct followed_table 
         continue;
     (void)err_detail(err, "Its key is %s.", record_key_text(t, r->rows.items[at], &r->mem));
     (void)err_context(err, "table %s: the source refuses a row", t->target->name);
-    (void)err_hint(err, "Correct the row in Meridian, or the table at the source.");
+    (void)err_hint(
+        err, "Correct the row in Meridian, or the table at the source, and repeat the command.");
 out:
     return st;
 }
