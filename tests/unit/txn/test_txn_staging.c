@@ -348,7 +348,7 @@ static void bulk_read_takes_one_request_per_tablet(void **state)
     static char keys[ROWS][KEY_BYTES];
     static struct mvcc_item items[ROWS];
     struct txn_bulk how = {.order = TXN_ANY_ORDER, .value_bytes_left = SIZE_MAX};
-    struct txn *t, *rival = begin_rw(follower());
+    struct txn *t, *rival;
     unsigned n_requests = 0;
     struct arena mem;
     struct err err;
@@ -370,6 +370,7 @@ static void bulk_read_takes_one_request_per_tablet(void **state)
         assert_int_equal(items[i].found, i == 1 || i == 400);
     assert_true(bytes_eq(items[1].value, bytes_str("own")));
     assert_true(bytes_eq(items[400].value, bytes_str("stored")));
+    rival = begin_rw(follower()); /* An older one could wound `t` before its timeout. */
     txn_set_lock_timeout(rival, 50 * (int64_t)NS_PER_MS);
     assert_int_equal(txn_lock_key(rival, items[ROWS - 1].key, TXN_LOCK_SHARED, &err), ST_REJECT);
     arena_fini(&mem);
