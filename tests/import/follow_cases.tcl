@@ -516,7 +516,6 @@ test follow-3.4.2 {the way back warns early, and ignores an untranslated generat
     list [lindex [step --revert 1] 0] [at 1 "SELECT h = sha2(2, 256) FROM t"]
 } {0 1}
 
-# MySQL logs cascades since 9.6, and then no row is missed.
 test follow-3.4.3 {an interval with days goes back as a time, also in a key} server {
     new_move timed 1 {CREATE TABLE t (k time PRIMARY KEY, v time(6));
         INSERT INTO t VALUES ('48:00', 0)}
@@ -527,6 +526,7 @@ test follow-3.4.3 {an interval with days goes back as a time, also in a key} ser
     list [lindex [step --revert 1] 0] [join [at 1 "SELECT CONCAT(k, '/', v) FROM t ORDER BY k"]]
 } {0 {-72:01:00/838:59:59.000000 24:00:00/-21:59:59.750000 48:00:00/23:59:59.999999}}
 
+# MySQL logs cascades since 9.6, and then no row is missed.
 test follow-3.5 {no row that a cascade has missed gets through a cutover} server {
     new_move accents 1 {
         CREATE TABLE p (k varchar(9) PRIMARY KEY);
