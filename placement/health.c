@@ -247,6 +247,7 @@ static void step(struct health *h, int64_t mono)
 
     s.bytes_written = bytes_written(h);
     s.cpu_ns = process_cpu_ns();
+    s.last_sync_ns = store_log_last_sync_ns(h->o.store);
     find_others(h, &others);
     s.n_rtts = measure_rtts(h, &others, rtts);
     pthread_mutex_lock(&h->mu);

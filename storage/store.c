@@ -747,6 +747,11 @@ int64_t store_log_busy_ns(const struct store *s)
     return since == 0 ? 0 : store_mono(s) - since;
 }
 
+int64_t store_log_last_sync_ns(const struct store *s)
+{
+    return logwriter_last_sync_ns(s->logwriter);
+}
+
 void store_probe_log(struct store *s)
 {
     struct log_batch batch = {0};

@@ -149,6 +149,8 @@ struct store_clock {
 size_t store_clocks(struct store *s, struct store_clock *out, size_t max);
 /* How long the log has been writing the batch that it is at; 0: it waits. Any thread. */
 int64_t store_log_busy_ns(const struct store *s);
+/* Returns the duration of the log's last sync, or 0 before the first. Any thread. */
+int64_t store_log_last_sync_ns(const struct store *s);
 /* Has the log write and sync something small, so that the time of a sync is measured. Does not wait. Any thread. */
 void store_probe_log(struct store *s);
 /* Nodes that are many times slower than the others, as the floor above finds them, in place of those it said last. They hand over to voters that are not, and are

@@ -28,6 +28,8 @@ struct gray {
     int64_t loaded_until_mono;
     int64_t cpu_ns;
     int64_t busy_until_mono;
+    int64_t settled_sync_ns; /* the last sync that raised no doubt */
+    int64_t doubted_mono;    /* since when the syncs are much slower than that one; 0: not */
 
     bool slow;
     struct gray_verdict worst;             /* when something was slow last */
@@ -168,6 +170,22 @@ static int64_t measure_network(struct gray *g, int64_t mono, const struct gray_s
     return median(values, n);
 }
 
+/* The comparison with other nodes can miss the first slow sync: fast ones before it hide it in the
+ * median, or the others stall at that moment too. On an idle node no second one follows. So a sync
+ * that is much slower than the one before is doubted until one is fast again, or for GRAY_FRESH_S. */
+static void watch_last_sync(struct gray *g, int64_t mono, int64_t last_ns)
+{
+    bool stands_out = g->settled_sync_ns != 0 && last_ns >= GRAY_TIMES * g->settled_sync_ns &&
+                      last_ns - g->settled_sync_ns >= GRAY_LOADED_SYNC_NS;
+
+    if (stands_out && g->doubted_mono == 0)
+        g->doubted_mono = mono;
+    if (!stands_out || mono - g->doubted_mono >= GRAY_FRESH_S * (int64_t)NS_PER_S) {
+        g->settled_sync_ns = last_ns;
+        g->doubted_mono = 0;
+    }
+}
+
 /* A disk without work is as it was, for the others to compare with; of this node's own that proves nothing. */
 static void measure(struct gray *g, int64_t mono, const struct gray_sample *s)
 {
@@ -183,6 +201,7 @@ static void measure(struct gray *g, int64_t mono, const struct gray_sample *s)
     g->cpu_ns = s->cpu_ns;
     takes[GRAY_PROCESSOR] = s->work_ns;
     takes[GRAY_NETWORK] = measure_network(g, mono, s);
+    watch_last_sync(g, mono, s->last_sync_ns);
     if (s->sync_ns >= 0)
         g->synced_mono = mono;
     if (s->sync_ns >= 0 || mono - g->synced_mono >= GRAY_FRESH_S * (int64_t)NS_PER_S)
@@ -419,7 +438,9 @@ static bool is_disk_a_reference(const struct gray *g)
 
 bool gray_wants_syncs(const struct gray *g)
 {
-    return (!g->slow && g->since_mono != 0 && g->parts[GRAY_DISK].slow) || is_disk_a_reference(g);
+    bool is_suspect = g->doubted_mono != 0 || (g->since_mono != 0 && g->parts[GRAY_DISK].slow);
+
+    return (!g->slow && is_suspect) || is_disk_a_reference(g);
 }
 
 /* What came of it */

@@ -84,6 +84,7 @@ struct gray_sample {
     size_t n_rtts;
     uint64_t bytes_written; /* to the disk, since the start */
     int64_t cpu_ns;         /* used by the process since the start */
+    int64_t last_sync_ns;   /* however long ago that was; 0: there was none */
 };
 
 struct gray *gray_new(node_id self);

@@ -22,6 +22,7 @@ struct logwriter {
     bool started;
     atomic_int stop;
     _Atomic uint64_t n_syncs;
+    _Atomic int64_t last_sync_ns;
     _Atomic int64_t busy_since; /* 0: it writes nothing */
     pthread_mutex_t mu;         /* lock 3: waiting */
     struct log_batch waiting;   /* guarded by mu */
@@ -104,6 +105,11 @@ uint64_t logwriter_syncs(struct logwriter *lw)
     return atomic_load(&lw->n_syncs);
 }
 
+int64_t logwriter_last_sync_ns(const struct logwriter *lw)
+{
+    return atomic_load_explicit(&lw->last_sync_ns, memory_order_relaxed);
+}
+
 int64_t logwriter_busy_since(const struct logwriter *lw)
 {
     return atomic_load_explicit(&lw->busy_since, memory_order_relaxed);
@@ -147,6 +153,7 @@ static void tell(struct logwriter *lw, int64_t began, int64_t ended)
     metric_add(m->log_bytes, (int64_t)lw->writing.rows.len);
     metric_add(m->log_writer_ns, ended - began);
     hist_add(m->log_sync_ns, ended - began);
+    atomic_store_explicit(&lw->last_sync_ns, ended - began, memory_order_relaxed);
     payload_budget_synced(&lw->store->payloads, lw->writing.payload_bytes);
     publish(&lw->writing);
     atomic_fetch_add(&lw->n_syncs, 1);

@@ -44,6 +44,8 @@ void logwriter_start(struct logwriter *lw);
 /* Takes what the batch holds; the batch is empty afterwards. */
 void logwriter_put(struct logwriter *lw, struct log_batch *batch);
 uint64_t logwriter_syncs(struct logwriter *lw); /* successful ones so far */
+/* Returns the duration of the last successful sync, or 0 before the first. Any thread. */
+int64_t logwriter_last_sync_ns(const struct logwriter *lw);
 /* Since when it writes the batch that it is at, on the monotonic clock; 0: it waits. Any thread. */
 int64_t logwriter_busy_since(const struct logwriter *lw);
 

@@ -17,7 +17,8 @@ enum { NODES_MAX = 5, STEP_MS = 500 };
 struct node {
     struct gray *gray;
     int64_t work_ns, sync_ns; /* of the next step */
-    double slower;            /* round trips from and to it take so many times as long */
+    int64_t last_sync_ns;
+    double slower; /* round trips from and to it take so many times as long */
     uint64_t bytes_per_step, bytes_written;
     int64_t cpu_per_step_ns, cpu_ns;
     struct gray_report says;
@@ -62,7 +63,8 @@ static void step(struct world *w)
                                 rtts,
                                 0,
                                 n->bytes_written += n->bytes_per_step,
-                                n->cpu_ns += n->cpu_per_step_ns};
+                                n->cpu_ns += n->cpu_per_step_ns,
+                                n->last_sync_ns};
 
         for (size_t k = 0; k < w->n; k++)
             if (k != i)
@@ -450,6 +452,58 @@ static void idle_disk_is_probed_after_a_slow_sync_until_it_is_known(void **state
     }
 }
 
+/* After a step in which the median sync of all nodes took `median_ns` and the last one of node 1 was
+ * slow, nodes sync only on purpose. Returns for how long node 1 did. */
+static int64_t probe_hidden(struct world *w, int64_t median_ns, int64_t own_ns, int64_t others_ns)
+{
+    int64_t ms = 0;
+
+    for (size_t i = 0; i < w->n; i++)
+        w->nodes[i].last_sync_ns = MS;
+    run_for(w, 2000);
+    for (size_t i = 1; i < w->n; i++)
+        w->nodes[i].sync_ns = w->nodes[i].last_sync_ns = median_ns;
+    step(w); /* so that node 1 has heard it */
+    w->nodes[0].sync_ns = median_ns;
+    w->nodes[0].last_sync_ns = 200 * MS;
+    step(w);
+    for (int i = 0; i < 40; i++) {
+        ms += gray_wants_syncs(w->nodes[0].gray) ? STEP_MS : 0;
+        for (size_t k = 0; k < w->n; k++) {
+            struct node *n = &w->nodes[k];
+
+            n->sync_ns = -1;
+            if (gray_wants_syncs(n->gray))
+                n->sync_ns = n->last_sync_ns = k == 0 ? own_ns : others_ns;
+        }
+        step(w);
+    }
+    return ms;
+}
+
+static void slow_sync_that_the_comparison_misses_is_probed(void **state)
+{
+    static const struct {
+        int64_t median_ns, own_ns, others_ns, ms;
+        node_id slow;
+    } cases[] = {
+        {MS, 200 * MS, MS, 2000, 1},             /* fast syncs came just before it */
+        {200 * MS, 200 * MS, MS, 4000, 1},       /* the others stalled at that moment */
+        {MS, MS, MS, 500, 0},                    /* it was the only one */
+        {200 * MS, 200 * MS, 200 * MS, 5000, 0}, /* all disks stay slow */
+    };
+    struct world w;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        open_world(&w, 3);
+        assert_int_equal(probe_hidden(&w, cases[i].median_ns, cases[i].own_ns, cases[i].others_ns),
+                         cases[i].ms);
+        assert_int_equal(slow_one(&w), cases[i].slow);
+        close_world(&w);
+    }
+}
+
 /* Reads load the machine that the nodes share, and only node 1 has just synced. */
 static void suspect_disk_is_compared_with_fresh_measurements(void **state)
 {
@@ -605,6 +659,7 @@ int main(void)
         cmocka_unit_test(first_to_stall_and_last_to_go_on_is_not_slow),
         cmocka_unit_test(measure_that_swings_does_not_begin_anew),
         cmocka_unit_test(idle_disk_is_probed_after_a_slow_sync_until_it_is_known),
+        cmocka_unit_test(slow_sync_that_the_comparison_misses_is_probed),
         cmocka_unit_test(suspect_disk_is_compared_with_fresh_measurements),
         cmocka_unit_test(small_differences_and_a_moment_are_no_reason),
         cmocka_unit_test(who_was_slow_leads_again_after_half_a_minute_and_later_at_each_relapse),
