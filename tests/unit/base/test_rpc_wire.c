@@ -575,6 +575,18 @@ static void count_messages(struct bytes in, uint16_t type, int n_by_kind[MSG_ERR
     }
 }
 
+/* Keeps a connection that the node has dialled from dying of silence. */
+static void send_pong(int fd)
+{
+    struct buf b = {0};
+    size_t at = frame_begin(&b, FR_PONG);
+
+    buf_put_u64(&b, (uint64_t)mono_now());
+    frame_end(&b, at);
+    send_raw(fd, buf_bytes(&b));
+    buf_fini(&b);
+}
+
 /* The peer reads nothing, so that a call stays in the queue: at its deadline it is taken back, and
  * when the peer reads again, the request is not there. */
 static void call_stuck_in_queue_is_taken_back(void **state)
@@ -596,22 +608,23 @@ static void call_stuck_in_queue_is_taken_back(void **state)
              (struct rpc_done){waiter_done, &stuck});
     assert_int_equal(waiter_wait(&stuck), ST_RETRY);
     assert_non_null(strstr(stuck.err.msg, "before the request was sent"));
-    rpc_call(w->node[0].rpc, 2, RPC_BULK, FAIL, bytes_str("gone"), in_ms(2000),
+    rpc_call(w->node[0].rpc, 2, RPC_BULK, FAIL, bytes_str("gone"), in_ms(120000),
              (struct rpc_done){waiter_done, &gone});
     while (kinds[MSG_CALL] == 0) {
         ssize_t n = recv(fd, buf_reserve(&in, len), len, 0);
 
         assert_true(n > 0);
         in.len += (size_t)n;
+        send_pong(fd);
         if (in.len > 3 * len)
             count_messages(buf_bytes(&in), FAIL, kinds);
     }
+    close(fd);
     assert_int_equal(waiter_wait(&gone), ST_UNKNOWN); /* that one left, and nobody answered */
     memset(kinds, 0, sizeof kinds);
     count_messages(buf_bytes(&in), HOLD, kinds);
     assert_int_equal(kinds[MSG_CALL], 0);
     assert_int_equal(kinds[MSG_VOID], 1);
-    close(fd);
     close(lfd);
     waiter_fini(&stuck);
     waiter_fini(&gone);
