@@ -269,3 +269,16 @@ tests:
             exp_annotations:
               summary: "bad cannot write indexes of another version of ICU"
               runbook: docs/operations/alerts.md#meridianindexoutdated
+
+  - interval: 15s
+    input_series:
+      - {series: 'meridian_import_sources_stopped{instance="good"}', values: 0+0x40}
+      - {series: 'meridian_import_sources_stopped{instance="bad"}', values: 1+0x40}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MeridianImportStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: bad}
+            exp_annotations:
+              summary: "A live import has stopped following a source"
+              runbook: docs/operations/alerts.md#meridianimportstopped

@@ -303,6 +303,9 @@ test follow-2.2 {another change stops its source before it, and --skip goes on} 
     at 2 "INSERT INTO t VALUES (8, 8, 'eight', NULL)"
     cluster::wait "the other source" 60000 {sql "SELECT count(*) FROM grown.t WHERE id = 8"}
     set stopped [sql "SELECT id FROM grown.t WHERE id > 5 ORDER BY 1"]
+    cluster::wait "the alert" 60000 {
+        sql "SELECT count(*) FROM meridian.problems WHERE alert = 'MeridianImportStopped'"
+    }
     kill_step follow
     list $said $stopped [follow {1 2} --skip $skip] [compare]
 } {{stopped before: ALTER TABLE t DROP COLUMN v} {6 8} ok 0}

@@ -159,3 +159,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write indexes of another version of ICU"
           runbook: docs/operations/alerts.md#meridianindexoutdated
+
+      - alert: MeridianImportStopped
+        expr: meridian_import_sources_stopped > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A live import has stopped following a source"
+          runbook: docs/operations/alerts.md#meridianimportstopped

@@ -16,7 +16,7 @@ const DETAILS = new Map([
   ['MeridianHotKey', 'heat'], ['MeridianTabletLimit', 'heat'],
   ['MeridianJobStuck', 'jobs'], ['MeridianScrubFailed', 'jobs'],
   ['MeridianBackupLate', 'backups'], ['MeridianDiskSlow', 'metrics'],
-  ['MeridianIndexOutdated', 'jobs'],
+  ['MeridianIndexOutdated', 'jobs'], ['MeridianImportStopped', 'imports'],
 ]);
 
 /**

@@ -232,6 +232,16 @@ static const char *index_outdated(const struct evidence *e)
         n == 1 ? "" : "es");
 }
 
+static const char *import_stopped(const struct evidence *e)
+{
+    int64_t n = gauge(e, "meridian_import_sources_stopped");
+
+    if (n == 0)
+        return NULL;
+    return arena_printf(e->mem, "An error has stopped the import from %" PRId64 " source%s.", n,
+                        plural(n));
+}
+
 static const struct rule {
     const char *alert, *severity;
     const char *(*find)(const struct evidence *e);
@@ -266,6 +276,8 @@ static const struct rule {
      "Remove what it waits for, or use RESUME JOB or CANCEL JOB."},
     {"MeridianBackupLate", "warning", backup_late,
      "Read last_error in SHOW BACKUP SCHEDULES, and check the destination."},
+    {"MeridianImportStopped", "warning", import_stopped,
+     "Read the error in SHOW IMPORTS, and go on before the source purges its log."},
     {"MeridianScrubFailed", "warning", scrub_failed,
      "Read the scrub's error in SHOW JOBS, and replace the node whose replica differs."},
     {"MeridianCertificateExpiring", "warning", certificate_expiring,
