@@ -46,11 +46,12 @@ out:
 static enum status pass_rows(struct mvcc_iter *it, const tstamp *t, struct err *err)
 {
     uint8_t after[ENGINE_KEY_MAX];
-    const struct bytes key = bytes_of(after, it->v.key.len);
+    struct bytes key;
     enum status st;
 
-    ASSERT(key.len < sizeof after);
-    memcpy(after, it->v.key.ptr, key.len);
+    ASSERT(it->v.key.len < sizeof after);
+    memcpy(after, it->v.key.ptr, it->v.key.len);
+    key = bytes_of(after, it->v.key.len);
     after[key.len] = 0x01; /* as mvcc_after() */
     for (int n = 0; n < MVCC_STEPS_MAX; n++) {
         TRY(step(it, err));
