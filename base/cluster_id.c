@@ -1,5 +1,6 @@
 #include "base/cluster_id.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -27,4 +28,12 @@ bool cluster_id_equal(const struct cluster_id *a, const struct cluster_id *b)
 const char *cluster_id_format(const struct cluster_id *id, char out[static CLUSTER_ID_TEXT])
 {
     return hex_encode(bytes_of(id->bytes, CLUSTER_ID_BYTES), out);
+}
+
+int64_t cluster_id_number(const struct cluster_id *id)
+{
+    uint64_t first;
+
+    memcpy(&first, id->bytes, sizeof first);
+    return (int64_t)(be64toh(first) >> 1);
 }

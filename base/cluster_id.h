@@ -23,5 +23,7 @@ bool cluster_id_is_known(const struct cluster_id *id);
 bool cluster_id_equal(const struct cluster_id *a, const struct cluster_id *b);
 /* Writes 32 lower-case hexadecimal digits and returns `out`. */
 const char *cluster_id_format(const struct cluster_id *id, char out[static CLUSTER_ID_TEXT]);
+/* The first 63 bits, which stand for PostgreSQL's system identifier. */
+int64_t cluster_id_number(const struct cluster_id *id);
 
 #endif

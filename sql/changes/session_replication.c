@@ -29,8 +29,8 @@ enum status session_system_identifier(void *session, int64_t *out, struct err *e
     struct cluster_id cluster;
     enum status st = cluster_id_get(s->db->opts.space, &how, &cluster, err);
 
-    if (st == ST_OK) /* clients read it as a signed number */
-        *out = (int64_t)(get_be(bytes_of(cluster.bytes, sizeof *out)) >> 1);
+    if (st == ST_OK)
+        *out = cluster_id_number(&cluster);
     return st;
 }
 

@@ -1,9 +1,12 @@
 #include "sql/sysviews/virtual_imports.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/row.h"
@@ -11,6 +14,7 @@
 #include "txn/admin/shown.h"
 
 static const char status_table[] = "meridian_import_status";
+static const char state_of_copy[] = "inactive copy";
 
 enum { SOURCES_MAX = 4096, TEXT_MAX = 2048, TABLE_BYTES_MAX = 4 << 20 /* of one move */ };
 
@@ -49,6 +53,7 @@ struct move {
     const struct table *table;
     const char *database;
     int places[N_COLUMNS]; /* of the columns in the table */
+    int home_place;
 };
 
 /* Only a superuser can give a role the setting that a move needs. A table of any other role is an
@@ -84,6 +89,9 @@ static bool find_move(const struct catalog *all, const struct table *t, struct m
         if (out->places[i] < 0 || t->columns[out->places[i]].type != columns[i].type)
             return false;
     }
+    out->home_place = table_column(t, "home");
+    if (out->home_place < 0 || t->columns[out->home_place].type != TYPE_TEXT)
+        return false;
     database = catalog_home(all, catalog_object_by_id(all, t->id));
     out->table = t;
     out->database = database == CATALOG_THE_DATABASE ? CATALOG_DATABASE_NAME
@@ -115,8 +123,20 @@ static void add_silence(struct datum *row, int64_t now_us)
             add_saturated((now_us - updated->i) / (NS_PER_S / NS_PER_US), &row[LAG_SECONDS]));
 }
 
-static void put_source(const struct move *m, const struct datum *stored, int64_t now_us,
-                       struct virtual_rows *out)
+/* The column `home` names the cluster and the table in which the move began. */
+static bool is_copy(const struct move *m, const struct datum *stored,
+                    const struct cluster_id *cluster)
+{
+    const struct datum *home = &stored[m->home_place];
+    char here[48];
+
+    (void)snprintf(here, sizeof here, "%" PRId64 "/%" PRIu32, cluster_id_number(cluster),
+                   pg_oid(m->table->id));
+    return !home->null && !bytes_eq(home->s, bytes_str(here));
+}
+
+static void put_source(const struct move *m, const struct datum *stored,
+                       const struct cluster_id *cluster, int64_t now_us, struct virtual_rows *out)
 {
     struct datum *row = virtual_row(out);
 
@@ -130,6 +150,8 @@ static void put_source(const struct move *m, const struct datum *stored, int64_t
         if (is_text && !row[i].null)
             row[i].s = arena_copy(out->mem, v->s);
     }
+    if (is_copy(m, stored, cluster))
+        row[STATE] = virtual_text(state_of_copy);
     add_silence(row, now_us);
 }
 
@@ -145,6 +167,7 @@ static enum status read_move(struct txn_space *space, const struct move *m,
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct txn *txn = NULL;
+    struct cluster_id cluster;
     struct bytes key, value;
     struct datum *stored;
     struct arena mem;
@@ -157,9 +180,11 @@ static enum status read_move(struct txn_space *space, const struct move *m,
     want = memset(arena_alloc(&mem, t->n_columns), 0, t->n_columns);
     for (size_t i = SOURCE; i < N_COLUMNS; i++)
         want[m->places[i]] = true;
+    want[m->home_place] = true;
     row_put_range(&start, &end, t, t->indexes);
     range.start = buf_bytes(&start);
     range.end = buf_bytes(&end);
+    TRY(cluster_id_get(space, how, &cluster, err));
     TRY(txn_begin(space, &options, &txn, err));
     TRY(txn_scan_open(txn, &range, &scan, err));
     for (size_t n = 0; n < SOURCES_MAX && n_bytes < TABLE_BYTES_MAX; n++) {
@@ -168,7 +193,7 @@ static enum status read_move(struct txn_space *space, const struct move *m,
             break;
         TRY(st);
         TRY(row_decode(t, t->indexes, key, value, want, stored, &mem, err));
-        put_source(m, stored, txn_now(space) / NS_PER_US, out);
+        put_source(m, stored, &cluster, txn_now(space) / NS_PER_US, out);
         n_bytes += value.len;
     }
     st = txn_answer(txn, err);
@@ -225,6 +250,8 @@ static void add_source(struct totals *t, const struct datum *row)
 {
     int64_t lag_s = add_saturated(0, &row[LAG_SECONDS]);
 
+    if (has_state(row, state_of_copy))
+        return;
     t->n_sources++;
     t->n_stopped += !row[ERROR].null;
     t->rows_copied = add_saturated(t->rows_copied, &row[ROWS_COPIED]);

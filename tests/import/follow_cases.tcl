@@ -96,6 +96,7 @@ test follow-1.4.1 {meridian.imports and the gauges show the moves, within privil
         INSERT INTO imitated.meridian_import_status VALUES ('x')"
     sql "CREATE SCHEMA copied AUTHORIZATION outsider;
         CREATE TABLE copied.meridian_import_status AS TABLE keyed.meridian_import_status;
+        UPDATE copied.meridian_import_status SET home = NULL;
         ALTER TABLE copied.meridian_import_status OWNER TO outsider"
     compare
     kill_step follow
@@ -530,6 +531,22 @@ test follow-3.4.3 {an interval with days goes back as a time, also in a key} ser
 } {0 {-72:01:00/838:59:59.000000 24:00:00/-21:59:59.750000 48:00:00/23:59:59.999999}}
 
 # MySQL logs cascades since 9.6, and then no row is missed.
+test follow-3.4.4 {a stopped way back resumes at the next cutover, if its command runs} server {
+    new_move twice {1 2} {CREATE TABLE t (id int PRIMARY KEY, n int unsigned)} --shard-column shard
+    set result [list [follow {1 2}] [cut_over 1]]
+    spawn_step reverse --reverse
+    sql "INSERT INTO twice.t (shard, id, n) VALUES (1, 1, -1)"
+    await_output reverse HINT
+    lappend result [string match {{{table t: the source refuses a row: *}}} [sql "SELECT error
+        FROM meridian.imports WHERE schema_name = 'twice' AND source = 1"]]
+    sql "UPDATE twice.t SET n = 1"
+    lappend result [lindex [step --revert 1] 0] [cut_over 1]
+    sql "UPDATE twice.t SET n = 2"
+    cluster::wait "the way back" 60000 {expr {[at 1 "SELECT n FROM t"] == 2}}
+    kill_step reverse
+    set result
+} {ok 0 1 0 0}
+
 test follow-3.5 {no row that a cascade has missed gets through a cutover} server {
     new_move accents 1 {
         CREATE TABLE p (k varchar(9) PRIMARY KEY);

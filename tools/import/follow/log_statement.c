@@ -333,9 +333,10 @@ static enum status explain_stop(struct shard *s, const struct log_statement *sta
     else if (cause.msg[0] != '\0')
         (void)err_detail(err, "%s", cause.msg);
     return err_hint(err,
-                    "Make the change in Meridian. Then follow with --skip %d/%s if it changes "
+                    "Make the change in Meridian%s. Then follow with --skip %d/%s if it changes "
                     "no value, or else with --recopy %s.",
-                    s->source->shard, gtid, tables);
+                    s->options->sources.n > 1 ? " to suit all sources" : "", s->source->shard, gtid,
+                    tables);
 }
 
 static void edit_definition(struct shard *s, enum statement_effect effect, struct bytes sql,

@@ -1,8 +1,10 @@
 #include "tools/import/follow/move.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "tools/import/error.h"
 #include "tools/import/follow/adapter.h"
 #include "tools/import/follow/guard.h"
@@ -11,11 +13,14 @@
 #include "tools/import/tables.h"
 #include "tools/import/text.h"
 
+enum { STOPPED_POLL_MS = 500 };
+
 struct runner {
     struct shard shard;
     shard_work step;
     struct step_result result;
     pthread_t thread;
+    atomic_size_t *n_working; /* the runners that have neither ended nor stopped */
     bool has_failed;
 };
 
@@ -118,7 +123,7 @@ static enum status hold_and_clean_up(struct shard *s, void *arg, struct err *err
     enum status st = shard_hold(s, err);
 
     (void)arg;
-    return st == ST_OK ? s->adapter->clean_up(s, err) : st;
+    return st == ST_OK && !s->is_copy ? s->adapter->clean_up(s, err) : st;
 }
 
 /* A source that is gone for good must not keep the guards in place. */
@@ -126,6 +131,10 @@ static void clean_up_source(struct shard *s, bool *io_complete)
 {
     struct err err;
 
+    if (s->is_copy) {
+        shard_report(s, "note: left unchanged, because this database is a copy of the move's");
+        return;
+    }
     if (s->adapter->clean_up == NULL || shard_retry(s, hold_and_clean_up, NULL, &err) != ST_REJECT)
         return;
     (void)shard_name_source(s->source, &err);
@@ -145,7 +154,7 @@ static enum status finish_move(struct runner *runners, size_t n, bool *io_comple
         n_cut_over += runners[i].shard.state == SHARD_CUT_OVER;
         n_followed += runners[i].shard.state < SHARD_CUT_OVER;
     }
-    if (n_cut_over < n && n_followed < n) {
+    if (n_cut_over < n && n_followed < n && !first->is_copy) {
         (void)import_error(err, "%zu of %zu sources are cut over", n_cut_over, n);
         return err_hint(err, "Cut over all sources, or revert all.");
     }
@@ -154,7 +163,7 @@ static enum status finish_move(struct runner *runners, size_t n, bool *io_comple
             TRY(finish_tables(&runners[i].shard, io_complete, err));
     if (n_cut_over == n)
         TRY(report_waiting_indexes(first, io_complete, err));
-    if (n_cut_over == n && first->adapter->report_losses != NULL)
+    if (n_cut_over == n && !first->is_copy && first->adapter->report_losses != NULL)
         TRY(first->adapter->report_losses(first, io_complete, err));
     for (size_t i = 0; i < n; i++)
         clean_up_source(&runners[i].shard, io_complete);
@@ -175,18 +184,17 @@ static void clean_up_after_finish(struct shard *s)
 }
 
 /* A source that stops reports that at once, and the others go on. */
-static void *run_step(void *arg)
+static void run_step(struct runner *r)
 {
-    struct runner *r = arg;
     struct err err;
     enum status st = shard_retry(&r->shard, r->step, &r->result, &err);
 
     r->has_failed = st != ST_OK && st != ST_NOTFOUND;
     if (r->has_failed) {
-        (void)shard_name_source(r->shard.source, &err);
-        report_error(&err);
         if (r->step == step_follow || r->step == step_reverse)
             shard_record_error(&r->shard, &err);
+        (void)shard_name_source(r->shard.source, &err);
+        report_error(&err);
         if (r->step == step_follow && r->shard.retained_bytes >= 0)
             shard_report(&r->shard,
                          "warning: the replication slot %s goes on retaining the "
@@ -195,7 +203,37 @@ static void *run_step(void *arg)
     } else if (r->step == step_follow) {
         clean_up_after_finish(&r->shard);
     }
-    return NULL;
+}
+
+/* A revert clears the error of a stopped way back, so nothing would show that the source receives
+ * no changes after its next cutover. Returns false once no other source keeps the command alive. */
+static bool await_revert(struct runner *r)
+{
+    struct shard *s = &r->shard;
+    const int64_t cutover_ns = s->cutover_ns;
+    struct err ignored; /* The stop is reported already. */
+
+    if (s->state < SHARD_CUT_OVER)
+        return false;
+    while (atomic_load(r->n_working) > 0 && shard_retry(s, load, NULL, &ignored) == ST_OK) {
+        if (s->state < SHARD_CUT_OVER || s->cutover_ns != cutover_ns)
+            return true;
+        mono_sleep_until(mono_now() + (int64_t)STOPPED_POLL_MS * NS_PER_MS);
+    }
+    return false;
+}
+
+static void *run_source(void *arg)
+{
+    struct runner *r = arg;
+
+    for (;;) {
+        run_step(r);
+        atomic_fetch_sub(r->n_working, 1);
+        if (!r->has_failed || r->step != step_reverse || !await_revert(r))
+            return NULL;
+        atomic_fetch_add(r->n_working, 1);
+    }
 }
 
 static enum status run_steps(struct runner *runners, size_t n, bool *io_complete, struct err *err)
@@ -205,13 +243,15 @@ static enum status run_steps(struct runner *runners, size_t n, bool *io_complete
         [ACTION_CUTOVER] = step_cutover, [ACTION_REVERSE] = step_reverse,
         [ACTION_REVERT] = step_revert,
     };
+    atomic_size_t n_working = n;
     size_t n_failed = 0;
 
     for (size_t i = 0; i < n; i++) {
         int code;
 
         runners[i].step = steps[runners[i].shard.options->action];
-        code = pthread_create(&runners[i].thread, NULL, run_step, &runners[i]);
+        runners[i].n_working = &n_working;
+        code = pthread_create(&runners[i].thread, NULL, run_source, &runners[i]);
         ASSERT(code == 0);
     }
     for (size_t i = 0; i < n; i++) {

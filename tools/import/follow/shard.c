@@ -47,6 +47,23 @@ static const char *describe_settings(const struct import_options *o, struct aren
     return buf_finish(&text, mem);
 }
 
+/* Returns an expression that identifies the status table. A restored or loaded copy of the table
+ * has another oid, or is in another cluster. meridian.imports computes the same value. */
+static const char *home_expression(const char *sql_schema, struct arena *mem)
+{
+    return arena_printf(mem,
+                        "(SELECT system_identifier || '/' || %s::regclass::oid"
+                        " FROM pg_catalog.pg_control_system())",
+                        text_quoted(mem, '\'', arena_printf(mem, "%s." SHARD_STATUS, sql_schema)));
+}
+
+static enum status claim_home(struct mrd_conn *c, const char *sql_schema, struct arena *mem,
+                              struct err *err)
+{
+    return destination_run(c, err, "UPDATE %s." SHARD_STATUS " SET home = %s WHERE home IS NULL",
+                           sql_schema, home_expression(sql_schema, mem));
+}
+
 static int64_t random_id(void)
 {
     int64_t id;
@@ -72,7 +89,8 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
         " transactions bigint NOT NULL DEFAULT 0, lag_seconds bigint, updated_at timestamptz,"
         " differences bigint, compared_at timestamptz, error text, settings text NOT NULL,"
         " version bigint NOT NULL DEFAULT 0, holder bigint, held_until timestamptz,"
-        " cutover_timestamp bigint NOT NULL DEFAULT 0, slot text, retained_bytes bigint);"
+        " cutover_timestamp bigint NOT NULL DEFAULT 0, slot text, retained_bytes bigint,"
+        " home text);"
         "CREATE TABLE IF NOT EXISTS %s." SHARD_TABLES " (source integer, name text,"
         " phase text NOT NULL, resume text, definition bytea NOT NULL, PRIMARY KEY (source, name));"
         "CREATE TABLE IF NOT EXISTS %s." UNIQUE_INDEXES " (statement text, source integer,"
@@ -85,6 +103,8 @@ enum status shards_create(struct mrd_conn *c, struct import_plan *p, struct err 
                              " VALUES (%zu, %s, %s) ON CONFLICT DO NOTHING",
                              p->sql_schema, i + 1, text_quoted(&p->mem, '\'', p->sources[i].name),
                              text_quoted(&p->mem, '\'', describe_settings(p->options, &p->mem)));
+    if (st == ST_OK)
+        st = claim_home(c, p->sql_schema, &p->mem, err);
     if (st != ST_OK || p->sources->postgres == NULL)
         return st;
     shard_new_slot_name(slot);
@@ -128,6 +148,8 @@ static enum status check_source(const struct source *sources, struct mrd_rows *s
 
 enum status shards_check(struct mrd_conn *c, const struct source *sources, struct err *err)
 {
+    const char *sql_schema;
+    bool is_homeless = false;
     struct mrd_rows *rows;
     struct arena mem;
     enum status st;
@@ -136,13 +158,18 @@ enum status shards_check(struct mrd_conn *c, const struct source *sources, struc
     if (st != ST_OK)
         return st;
     arena_init(&mem, 0);
-    st = destination_query(c, &rows, err, "SELECT source, url, settings FROM %s." SHARD_STATUS,
-                           text_quoted(&mem, '"', sources->options->schema));
+    sql_schema = text_quoted(&mem, '"', sources->options->schema);
+    st = destination_query(c, &rows, err,
+                           "SELECT source, url, settings, home FROM %s." SHARD_STATUS, sql_schema);
     if (st == ST_REJECT && text_in_list(bytes_str(err->sqlstate), "42P01 3F000"))
         st = ST_NOTFOUND;
-    while (st == ST_OK && mrd_next(rows) == MRD_OK)
+    while (st == ST_OK && mrd_next(rows) == MRD_OK) {
         st = check_source(sources, rows, &mem, err);
+        is_homeless |= mrd_is_null(rows, 3);
+    }
     mrd_rows_close(rows);
+    if (st == ST_OK && is_homeless)
+        st = claim_home(c, sql_schema, &mem, err);
     arena_fini(&mem);
     return st;
 }
@@ -307,6 +334,16 @@ out:
     return st;
 }
 
+/* A copy names the same slot, guard and position at the source as the original. */
+static enum status refuse_copy(const struct shard *s, struct err *err)
+{
+    (void)import_error(err, "the move began in another database, of which this is a copy");
+    (void)err_detail(err,
+                     "--finish makes the copy writable, and leaves the source to the original.");
+    return err_hint(err, "If the original is gone, run UPDATE %s." SHARD_STATUS " SET home = NULL.",
+                    s->sql_schema);
+}
+
 /* If the tables change after the state is read, the version is stale and the next commit fails. */
 enum status shard_load(struct shard *s, struct err *err)
 {
@@ -317,10 +354,14 @@ enum status shard_load(struct shard *s, struct err *err)
     TRY(destination_query(s->destination, &rows, err,
                           "SELECT state, position, version, rows_copied, transactions,"
                           " cutover_timestamp, holder <> %" PRId64 " AND held_until > now(),"
-                          " slot FROM %s." SHARD_STATUS " WHERE source = %d",
-                          s->id, s->sql_schema, s->source->shard));
+                          " slot, home <> %s FROM %s." SHARD_STATUS " WHERE source = %d",
+                          s->id, home_expression(s->sql_schema, &s->mem), s->sql_schema,
+                          s->source->shard));
     if (mrd_next(rows) != MRD_OK)
         TRY(ST_NOTFOUND);
+    s->is_copy = mrd_get_bool(rows, 8);
+    if (s->is_copy && s->options->action != ACTION_FINISH)
+        TRY(refuse_copy(s, err));
     s->state = (enum shard_state)find_name(state_names, 4, mrd_get_text(rows, 0));
     s->version = mrd_get_int64(rows, 2);
     s->n_rows_copied = mrd_get_int64(rows, 3);
@@ -549,6 +590,11 @@ void shard_record_error(struct shard *s, const struct err *cause)
     struct buf text = {0};
     struct err ignored;
 
+    /* The detail can hold a key, which the readers of meridian.imports may not see. */
+    if (cause->context[0] != '\0') {
+        text_put_printable(&text, cause->context);
+        buf_put_str(&text, ": ");
+    }
     text_put_printable(&text, cause->msg);
     if (trust_check_schema(s->destination, s->options, &ignored) == ST_OK)
         (void)destination_run(

@@ -45,6 +45,7 @@ struct shard {
     uint64_t stored_lsn; /* the last position.lsn that is known to have committed */
     int64_t version, n_rows_copied, n_transactions, lag_s;
     int64_t cutover_ns; /* a timestamp after the last applied change and before the cutover */
+    bool is_copy;       /* the state was restored or loaded from that of another database */
     bool is_held;       /* another process is applying the log */
     bool holds;         /* this process is, and each commit renews that */
     char slot[SLOT_NAME_BYTES]; /* the name of a PostgreSQL source's replication slot */
