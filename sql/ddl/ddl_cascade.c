@@ -47,6 +47,8 @@ struct drop_set {
     struct {
         ARRAY_OF(struct dependent)
     } found; /* each one after those that depend on it */
+    /* An object that goes, and that a function of a table that stays finds by its name. */
+    const struct object *still_named;
 };
 
 static struct drop_set drop_set_of(struct change *c, bool cascade)
@@ -287,8 +289,7 @@ static const struct object *lost_by_part(const struct drop_set *d, const struct 
     return lost;
 }
 
-/* A name that is no function's never takes a whole table along, nor a part of another role's. Such
- * a table fails until the name is back. */
+/* A name that is no function's never takes a whole table along, nor a part of another role's. */
 static bool follows_names(const struct drop_set *d, const struct object *o, const struct ref *r)
 {
     return !(d->cascade && r->part == PART_KEY) &&
@@ -314,6 +315,8 @@ static void add_indirect_users(struct drop_set *d, const struct object *f)
                 lost = lost_by_part(d, o->table, r, f);
             if (lost != NULL && (f != NULL || follows_names(d, o, r)))
                 follow(d, o, r, (struct drop_target){.object = lost});
+            else if (lost != NULL)
+                d->still_named = lost;
         }
     }
 }
@@ -678,16 +681,17 @@ static enum status check_identity(const struct drop_set *d, struct err *err)
     return ST_OK;
 }
 
-/* The search passes over other roles' tables and over the operators of extensions. Their functions
- * must not come to mean a namesake of such an object. */
-static bool are_named_in_bodies(const struct object *const *objects, size_t n)
+/* The functions of tables that stay must not come to mean a namesake of what is dropped. The search
+ * does not see the operators of extensions. */
+static enum status check_remaining_names(const struct drop_set *d, struct err *err)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (!object_is_type(objects[i]) && objects[i]->collation == NULL &&
-            objects[i]->kind != OBJECT_EXTENSION)
-            return false;
+    const struct object *named = d->still_named;
+
+    for (size_t i = 0; named == NULL && i < d->objects.n; i++) {
+        if (d->objects.items[i]->kind == OBJECT_EXTENSION)
+            named = d->objects.items[i];
     }
-    return n > 0;
+    return named != NULL ? ddl_check_meanings(d->c, named, err) : ST_OK;
 }
 
 enum status ddl_drop_objects(struct change *c, const struct object *const *objects, size_t n,
@@ -703,8 +707,7 @@ enum status ddl_drop_objects(struct change *c, const struct object *const *objec
     for (size_t i = 0, n_added = d.objects.n; i < n_added; i++)
         add_dependents(&d, (struct drop_target){.object = d.objects.items[i]});
     TRY(finish(&d, err));
-    if (!cascade && are_named_in_bodies(objects, n))
-        TRY(ddl_check_meanings(c, objects[0], err));
+    TRY(check_remaining_names(&d, err));
 out:
     drop_set_fini(&d);
     return st;
