@@ -33,6 +33,13 @@
     "WITH RECURSIVE t (id) AS (SELECT %lld::oid" \
     " UNION ALL SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = id)"
 
+/* Whoever may create a trigger chooses its condition, and the catalog does not name its author. */
+#define TABLE_TRIGGERS                                                                            \
+    WITH_PARTITIONS                                                                               \
+        " SELECT 'can create the trigger of ' || relname, r.oid FROM t"                           \
+        " JOIN pg_trigger ON tgrelid = id JOIN pg_class c ON c.oid = id, " ORDINARY_ROLES " AS r" \
+        " WHERE NOT tgisinternal AND has_table_privilege(r.oid, c.oid, 'TRIGGER')"
+
 #define TABLE_CONTROL \
     WITH_PARTITIONS " SELECT 'owns ' || relname, relowner FROM t JOIN pg_class c ON c.oid = id"
 
@@ -225,6 +232,8 @@ enum status trust_check_table(struct mrd_conn *c, const struct import_options *o
         TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CODE, a.oid), err));
     else
         TRY(check_owners(&a, arena_printf(&a.mem, TABLE_CONTROL, a.oid), err));
+    if (o->action == ACTION_IMPORT)
+        TRY(check_owners(&a, arena_printf(&a.mem, TABLE_TRIGGERS, a.oid), err));
     /* Reading pg_depend is expensive. */
     TRY(destination_integer(c, &has_routines, err,
                             "SELECT 1 FROM " ROUTINES " WHERE owner NOT IN " SUPERUSERS
