@@ -527,6 +527,14 @@ out:
     return st;
 }
 
+static bool fits_type(const struct sequence_options *options, struct sequence s)
+{
+    struct sequence_state state = {0};
+    struct err ignored; /* The caller applies the options again. */
+
+    return apply(options, true, &s, &state, &ignored) == ST_OK;
+}
+
 enum status ddl_own_sequence(struct change *c, const struct table *t, struct column *column,
                              const struct sequence_options *options, struct err *err)
 {
@@ -544,6 +552,9 @@ enum status ddl_own_sequence(struct change *c, const struct table *t, struct col
     if (catalog_object_by_id(c->catalog, t->id) != NULL) /* whoever alters the table */
         c->owner = t->owner != 0 ? t->owner : CATALOG_SUPERUSER;
     TRY(ddl_check_identity_type(column, err));
+    /* A dump has the bounds of an identity's sequence, but not its type. */
+    if (seq.identity && !ddl_checks_bodies(c) && !fits_type(options, seq))
+        seq.type = TYPE_INT8;
     TRY(apply(options, true, &seq, &state, err));
     TRY(own_name(c, t, column, options, &name, err));
     TRY(put_sequence(c, name, &seq, &state, &id, err));

@@ -12,6 +12,7 @@
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_membership.h"
 #include "sql/sysviews/pg_partition.h"
+#include "sql/sysviews/pg_recursion.h"
 
 PG_TABLE(depend, PG_DEPEND);
 
@@ -169,12 +170,14 @@ static void put_references(const struct virtual_source *from, struct virtual_row
 {
     const struct catalog *c = from->catalog;
     const struct refs all = refs_of(c, o);
+    const bool has_string_body = pg_breaks_recursion_at(c, from->env, o);
 
     for (size_t i = 0; i < all.n; i++) {
         const struct ref *r = &all.items[i];
         struct pg_place part = part_address(c, o, r), on = target_address(c, o, r);
 
-        if (part.class == 0 || on.class == 0)
+        if (part.class == 0 || on.class == 0 ||
+            (has_string_body && r->part == PART_QUERY && on.class == PG_OID_PROC))
             continue;
         /* By way of the row type, a default that names its own table's index is set afterwards. */
         if (pg_needs_index_early(c, from->env, o, r))

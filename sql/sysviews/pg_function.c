@@ -6,6 +6,7 @@
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_recursion.h"
 #include "sql/types/array.h"
 
 static void put(struct buf *out, const char *text)
@@ -216,7 +217,8 @@ const char *pg_function_text(const struct pg_text_source *from, enum func_fact f
         return builtin_text(fact, oid, from->mem);
     if (fact == FACT_FUNCTION_VISIBLE)
         return function_is_visible(from->catalog, from->env->path, o) ? "t" : "f";
-    if ((fact == FACT_BODY && o->function->form == BODY_STRING) ||
+    if ((fact == FACT_BODY && (o->function->form == BODY_STRING ||
+                               pg_breaks_recursion_at(from->catalog, from->env, o))) ||
         (fact == FACT_RESULT && o->function->procedure))
         return NULL;
     if (fact == FACT_BODY)
@@ -345,6 +347,19 @@ static void put_config(struct datum *cell, const struct function_def *f, struct 
         put_texts(cell, items, f->n_settings, mem);
 }
 
+static void put_body(struct datum *row, const struct virtual_source *from, const struct object *o,
+                     struct arena *mem)
+{
+    const struct function_def *f = o->function;
+    const char *string = f->form == BODY_STRING ? f->body.sql : NULL;
+
+    if (pg_breaks_recursion_at(from->catalog, from->env, o))
+        string = arena_printf(mem, "%s%s", f->form == BODY_RETURN ? "SELECT " : "",
+                              routine_query_text(from->catalog, from->env, o, mem));
+    pg_put_text(&row[pg_proc_prosrc], string != NULL ? string : "");
+    pg_put_text(&row[pg_proc_prosqlbody], string != NULL ? NULL : f->body.sql);
+}
+
 void pg_put_function(const struct virtual_source *from, struct virtual_rows *out,
                      const struct object *o)
 {
@@ -369,8 +384,7 @@ void pg_put_function(const struct virtual_source *from, struct virtual_rows *out
     row[pg_proc_prorettype].i = f->returns_void      ? FUNC_OID_VOID
                                 : f->returns_trigger ? FUNC_OID_TRIGGER
                                                      : function_type_oid(&f->result);
-    pg_put_text(&row[pg_proc_prosrc], f->form == BODY_STRING ? f->body.sql : "");
-    pg_put_text(&row[pg_proc_prosqlbody], f->form == BODY_STRING ? NULL : f->body.sql);
+    put_body(row, from, o, out->mem);
     pg_put_acl(&row[pg_proc_proacl], from, o, out->mem);
     put_parameters(row, f, out->mem);
     if (f->aggregate != NULL) {

@@ -1,5 +1,7 @@
 /* pg_class, pg_attribute, pg_attrdef, pg_index, pg_sequence, pg_namespace: what users define. */
 #include "sql/bind/declared.h"
+#include "sql/catalog/compatible.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/publication.h"
@@ -517,6 +519,16 @@ static enum status fill_index(const struct virtual_source *from, struct virtual_
 
 PG_TABLE(sequence, PG_SEQUENCE);
 
+/* pg_dump omits the type of an identity's sequence, and the bounds that are that type's own. Given
+ * the column's type, it writes the bounds that a load could not infer. */
+static enum sql_type shown_sequence_type(const struct virtual_source *from,
+                                         const struct sequence *s)
+{
+    if (!s->identity || !dump_is_reading(from->env) || !dump_includes_placement(from->env))
+        return s->type;
+    return table_find_column(catalog_table_by_id(from->catalog, s->owner), s->owner_column)->type;
+}
+
 static enum status fill_sequence(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
@@ -530,7 +542,7 @@ static enum status fill_sequence(const struct virtual_source *from, struct virtu
             continue;
         row = PG_ROW(out, sequence);
         row[pg_sequence_seqrelid].i = pg_oid(o->id);
-        row[pg_sequence_seqtypid].i = type_info(s->type)->oid;
+        row[pg_sequence_seqtypid].i = type_info(shown_sequence_type(from, s))->oid;
         row[pg_sequence_seqstart].i = s->start;
         row[pg_sequence_seqincrement].i = s->increment;
         row[pg_sequence_seqmax].i = s->max;
