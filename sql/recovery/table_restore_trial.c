@@ -1,4 +1,5 @@
 /* The trials of VERIFY BACKUP: each database's schema is restored without rows, and dropped. */
+#include "base/memory_pool.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
@@ -6,6 +7,46 @@
 #include "sql/session/session_mode.h"
 #include "txn/admin/version.h"
 #include "txn/run.h"
+
+/* A restore holds each definition many times: in catalogs, in its script, and to compare them. */
+enum { COPIES_OF_DEFINITIONS = 10 };
+
+static size_t memory_to_restore(const struct catalog *c)
+{
+    struct buf row = {0};
+    size_t bytes = 0;
+
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if (!dump_is_content(c, o))
+            continue;
+        buf_reset(&row);
+        object_encode(&row, o);
+        bytes += row.len;
+    }
+    buf_fini(&row);
+    return COPIES_OF_DEFINITIONS * bytes;
+}
+
+/* The job's thread has no budget of its own, so the session reserves the memory for it. */
+static enum status run_within_budget(struct planning *p, struct err *err)
+{
+    const size_t needed = memory_to_restore(p->then);
+    struct memory_charge reserved = {0};
+    enum status st;
+
+    if (!memory_pool_admits(0, needed)) {
+        session_notice(
+            p->s, SQLSTATE_WARNING, "WARNING",
+            "the restore of database \"%s\" was not tried: it needs about %zu MiB, which "
+            "--sql-memory does not leave",
+            p->tried, needed >> 20);
+        return ST_OK;
+    }
+    memory_charge_set(&reserved, needed);
+    st = planning_run_trial(p, err);
+    memory_charge_set(&reserved, 0);
+    return st;
+}
 
 static bool is_empty(const struct catalog *c)
 {
@@ -31,7 +72,7 @@ static enum status try_database(const struct planning *common, uint32_t id, cons
     p.then = catalog_of_database(p.source->all, id);
     if (is_empty(p.then))
         goto out;
-    TRY(planning_run_trial(&p, err));
+    TRY(run_within_budget(&p, err));
 out:
     if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
         session_notice(p.s, SQLSTATE_WARNING, "WARNING",
