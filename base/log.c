@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/audit_file.h"
 #include "base/check.h"
 #include "base/log_fields.h"
 #include "base/log_json.h"
@@ -22,8 +23,9 @@ struct logger {
     _Atomic int level;
     char node[32];
     bool is_json;
-    struct log_tap tap; /* guarded by mu */
-    pthread_mutex_t mu; /* held while a line is written; only the tap takes a lock under it */
+    struct audit_file *audit; /* borrowed; may be NULL */
+    struct log_tap tap;       /* guarded by mu */
+    pthread_mutex_t mu;       /* held while a line is written; only the tap takes a lock under it */
 };
 
 struct logger *log_new(int fd, enum log_level level, const char *node)
@@ -48,6 +50,16 @@ void log_use_json(struct logger *log)
     log->is_json = true;
 }
 
+void log_set_audit_file(struct logger *log, struct audit_file *f)
+{
+    log->audit = f;
+}
+
+struct audit_file *log_audit_file(const struct logger *log)
+{
+    return log != NULL ? log->audit : NULL;
+}
+
 void log_free(struct logger *log)
 {
     if (log != NULL)
@@ -70,15 +82,15 @@ static const char *level_name(enum log_level level)
     return "invalid";
 }
 
-static int put_time(char *out, size_t size)
+void log_format_time(char out[static LOG_TIME_MAX])
 {
     struct timespec ts;
     struct tm tm;
 
     clock_gettime(CLOCK_REALTIME, &ts);
     gmtime_r(&ts.tv_sec, &tm);
-    return snprintf(out, size, "%04d-%02d-%02dT%02d:%02d:%02d.%06ldZ", tm.tm_year + 1900,
-                    tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, ts.tv_nsec / 1000);
+    (void)snprintf(out, LOG_TIME_MAX, "%04d-%02d-%02dT%02d:%02d:%02d.%06ldZ", tm.tm_year + 1900,
+                   tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec, ts.tv_nsec / 1000);
 }
 
 /* A pipe keeps only short writes whole, hence the mutex. */
@@ -101,12 +113,12 @@ MRD_PRINTF(5, 0)
 static void write_line(struct logger *log, enum log_level level, const char *event,
                        size_t fields_max, const char *fmt, va_list ap)
 {
-    char time[64], head[HEAD_MAX];
+    char time[LOG_TIME_MAX], head[HEAD_MAX];
     struct buf line = {0};
 
-    (void)put_time(time, sizeof time); /* it fits */
+    log_format_time(time);
     (void)snprintf(head, sizeof head, "%s %s %s%s%s ", time, level_name(level), log->node,
-                   log->node[0] != '\0' ? " " : "", event); /* likewise */
+                   log->node[0] != '\0' ? " " : "", event); /* it fits */
     buf_put(&line, head, strlen(head));
     log_put_fields(&line, fields_max, fmt, ap);
     if (log->is_json) {

@@ -17,6 +17,11 @@ struct logger;
 /* Switches a logger to this format. Call it before other threads use the logger. In log.c. */
 void log_use_json(struct logger *log);
 
+enum { LOG_TIME_MAX = 96 };
+
+/* Formats the current time in UTC, as in RFC 3339. In log.c. */
+void log_format_time(char out[static LOG_TIME_MAX]);
+
 struct log_line {
     const char *time, *level, *node, *event;
     struct bytes fields; /* as log_fields.h formats them */

@@ -56,6 +56,13 @@ static inline bool is_staging_name(const char *name)
 {
     return strncmp(name, RESTORE_STAGING_PREFIX, strlen(RESTORE_STAGING_PREFIX)) == 0;
 }
+/* A restore drops whatever database has the name of its job, so users cannot choose one. */
+static inline bool is_staging_database_name(const char *name)
+{
+    size_t prefix = strlen(RESTORE_STAGING_PREFIX);
+
+    return is_staging_name(name) && name[prefix + strspn(name + prefix, "0123456789")] == '\0';
+}
 /* Is a restore building this schema, or the whole database of the catalog? */
 bool schema_is_staged(const struct catalog *c, uint32_t schema);
 /* Is a restore building this database? Until it gets its name, it grants nothing to anybody. */

@@ -11,6 +11,7 @@
 #include "sql/changes/stream/stream_privileges.h"
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/watch_hub.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_role.h"
 #include "sql/sysviews/virtual.h"

@@ -8,6 +8,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/roles.h"
 #include "sql/changes/replication/ticks.h"
+#include "sql/session/audit_stream.h"
 #include "txn/changes/change_waiter.h"
 
 enum { RELEASE_WAIT_S = 1, HANDOVER_WAIT_S = 2, HANDOVER_POLL_MS = 5 };
@@ -238,17 +239,19 @@ out:
 enum status slots_acquire(struct session *s, const char *name, struct held_slot **out,
                           struct err *err)
 {
+    int64_t audited = audit_begin_slot(s, "slot.use", name);
     struct held_slot *h = NULL;
     enum status st;
 
     TRY(take_existing(s, name, false, &h, err));
     if (h->row.publications.database != s->database) {
         slots_release(s, h);
-        return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                       "replication slot \"%s\" was not created in this database", name);
+        TRY(err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                    "replication slot \"%s\" was not created in this database", name));
     }
     *out = h;
 out:
+    audit_end_action(s, audited, st, err);
     return st;
 }
 
@@ -385,6 +388,7 @@ out:
 
 enum status slots_create(struct session *s, const struct command *c, tstamp *out, struct err *err)
 {
+    int64_t audited = audit_begin_slot(s, "slot.create", c->slot);
     struct txn_patience how = session_patience(s);
     struct held_slot *h = NULL;
     struct arena mem;
@@ -409,11 +413,13 @@ out:
     if (h != NULL && (st != ST_OK || !c->temporary))
         unlock(s, h);
     arena_fini(&mem);
+    audit_end_action(s, audited, st, err);
     return st;
 }
 
 enum status slots_drop(struct session *s, const struct command *c, struct err *err)
 {
+    int64_t audited = audit_begin_slot(s, "slot.drop", c->slot);
     struct held_slot *h = NULL;
     enum status st;
 
@@ -424,5 +430,6 @@ enum status slots_drop(struct session *s, const struct command *c, struct err *e
         log_event(s->db->opts.log, LOG_INFO, "replication.slot_dropped", "slot=%s user=\"%s\"",
                   c->slot, s->user);
 out:
+    audit_end_action(s, audited, st, err);
     return st;
 }

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/protection.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/parse/ast_walk.h"
@@ -61,6 +62,8 @@ static enum status take_out(struct alter *a, const char *name, bool cascade, str
                                     names_show(c->catalog, c->env->env->path, o, c->mem));
     enum status st;
 
+    if (t->columns[table_column(t, name)].generated_sql == NULL)
+        TRY(protection_check_table(c->catalog, a->old, "drop a column of", err));
     TRY(drop_dependents(a, (struct dropped_part){.column = id, .what = what, .cascade = cascade},
                         err));
     for (size_t i = 0; i < all.n; i++) {

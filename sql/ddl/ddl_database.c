@@ -5,6 +5,7 @@
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/protection.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/shared_names.h"
@@ -50,20 +51,12 @@ static enum status put_public(struct change *c, uint32_t database, struct err *e
                        : st;
 }
 
-/* A restore drops whatever has the name of its job. */
-static bool is_reserved(const char *name)
-{
-    size_t prefix = strlen(RESTORE_STAGING_PREFIX);
-
-    return is_staging_name(name) && name[prefix + strspn(name + prefix, "0123456789")] == '\0';
-}
-
 enum status ddl_check_database_name(const struct catalog *c, const char *name, struct err *err)
 {
     static const char *const taken[] = {"postgres", "template0", "template1"};
     bool exists = catalog_database(c, name) != 0;
 
-    if (is_reserved(name))
+    if (is_staging_database_name(name))
         return err_set(err, ST_REJECT, SQLSTATE_RESERVED_NAME,
                        "database name \"%s\" is reserved for restores", name);
     for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++)
@@ -87,7 +80,7 @@ static enum status check_new(const struct change *c, const char *name, struct er
 {
     bool is_jobs = c->env->sequences == NULL;
 
-    return is_jobs && is_reserved(name) && catalog_database(c->catalog, name) == 0
+    return is_jobs && is_staging_database_name(name) && catalog_database(c->catalog, name) == 0
                ? ST_OK
                : ddl_check_database_name(c->catalog, name, err);
 }
@@ -228,6 +221,7 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
                        "database \"%s\" cannot be dropped", s->name.name);
     TRY(ddl_check_owner(c, o, err));
     TRY(check_not_staged(c, o, err));
+    TRY(protection_check_database(c->catalog, o, err));
     c->changed = true;
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));

@@ -49,7 +49,8 @@ static const struct known_option {
     {"brin", "autosummarize", BOOLEAN, 0, 0},
 };
 enum { N_KNOWN = sizeof known / sizeof known[0], VALUE_BYTES_MAX = 64 };
-_Static_assert((int)N_KNOWN <= (int)DECLARED_OPTIONS_MAX, "a descriptor can hold every option");
+_Static_assert((int)N_KNOWN < (int)DECLARED_OPTIONS_MAX,
+               "a descriptor holds these and 'protected'");
 
 static bool records(const struct change *c)
 {
@@ -109,13 +110,27 @@ static struct declared_options *copy_of(const struct declared_options *d, struct
     return copy;
 }
 
+void ddl_record_option(const struct change *c, const char *name, const char *value,
+                       const struct declared_options **io)
+{
+    struct declared_options *d = copy_of(*io, c->mem);
+    size_t n = 0;
+
+    for (size_t i = 0; i < d->n; i++) {
+        if (strcmp(d->items[i].name, name) != 0)
+            d->items[n++] = d->items[i];
+    }
+    if (value != NULL)
+        d->items[n++] = (struct declared_option){name, arena_strdup(c->mem, value)};
+    d->n = n;
+    *io = d;
+}
+
 static enum status set_option(const struct change *c, const char *of, const struct table_option *o,
                               bool resets, const struct declared_options **io, struct err *err)
 {
     const char *name = o->name.name, *value = value_text(o->value, c->mem);
     const struct known_option *k = known;
-    struct declared_options *d;
-    size_t n = 0;
 
     while (k < known + N_KNOWN && (strcmp(k->name, name) != 0 || strstr(k->of, of) == NULL))
         k++;
@@ -124,17 +139,8 @@ static enum status set_option(const struct change *c, const char *of, const stru
                          "unrecognized parameter \"%s\"", name);
     if (!resets && check_value(k, value, o->name.pos, c->mem, err) != ST_OK)
         return ST_REJECT;
-    if (!records(c))
-        return ST_OK;
-    d = copy_of(*io, c->mem);
-    for (size_t i = 0; i < d->n; i++) {
-        if (strcmp(d->items[i].name, name) != 0)
-            d->items[n++] = d->items[i];
-    }
-    if (!resets)
-        d->items[n++] = (struct declared_option){k->name, arena_strdup(c->mem, value)};
-    d->n = n;
-    *io = d;
+    if (records(c))
+        ddl_record_option(c, k->name, resets ? NULL : value, io);
     return ST_OK;
 }
 

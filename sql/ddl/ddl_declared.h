@@ -8,6 +8,9 @@
 
 #include "sql/ddl/ddl_int.h"
 
+/* Stores an option that has been checked, or removes it if `value` is NULL. `name` is a literal. */
+void ddl_record_option(const struct change *c, const char *name, const char *value,
+                       const struct declared_options **io);
 /* Sets or resets one of PostgreSQL's storage options. 22023 */
 enum status ddl_declare_table_option(const struct change *c, struct table *io,
                                      const struct table_option *o, bool resets,

@@ -15,6 +15,7 @@
 #include "sql/catalog/new_ids.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_protection.h"
 #include "txn/admin/erase.h"
 #include "txn/admin/protection.h"
 #include "txn/jobs/job_replace.h"
@@ -38,6 +39,7 @@ enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_i
 {
     enum status st = ST_OK;
 
+    TRY(ddl_check_protection(c, t, index_id, err));
     TRY(catalog_forget(c->txn, t->id, index_id, err));
     if (t->n_levels > 0 && (index_id == 0 || index_id == t->indexes[0].id))
         TRY(ddl_clear_rows(c, t, err));

@@ -11,6 +11,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_job_share.h"
+#include "sql/ddl/ddl_protection.h"
 #include "sql/reject.h"
 
 enum {
@@ -150,8 +151,9 @@ enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *ou
     enum status st = ST_OK;
 
     *out = false;
-    if (!(k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
-        ddl_checks_bodies(c))
+    if (ddl_checks_bodies(c) ||
+        !((k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
+          ddl_may_load_protected(c, t)))
         return ST_OK;
     row_put_range(&start, &end, t, &t->indexes[0]);
     o.start = buf_bytes(&start);

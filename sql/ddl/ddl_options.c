@@ -7,6 +7,8 @@
 #include "sql/catalog/publication.h"
 #include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_protection.h"
+#include "sql/parse/option_value.h"
 #include "sql/reject.h"
 #include "sql/types/interval.h"
 #include "txn/cache/cache_gateway.h"
@@ -191,29 +193,10 @@ static enum status set_awaited(struct change *c, const struct table *t,
     return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);
 }
 
-/* Reads a Boolean option, which is true if it has no value. */
-static enum status truth_of(const struct table_option *o, struct arena *mem, bool *out,
-                            struct err *err)
-{
-    const struct expr *e = o->value;
-    struct bytes text = bytes_str(e == NULL ? "on" : "");
-    struct datum v;
-
-    if (e != NULL && e->kind == EXPR_COLUMN && e->column.n_names == 1)
-        text = bytes_str(e->column.names[0]);
-    else if (e != NULL && e->kind == EXPR_CONST && !e->konst.value.null)
-        text = datum_text(&e->konst.value, mem);
-    if (datum_from_text(TYPE_BOOL, text, mem, &v, NULL) != ST_OK)
-        return reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
-                         "invalid value for boolean option \"%s\"", o->name.name);
-    *out = v.b;
-    return ST_OK;
-}
-
 static enum status check_no_oids(struct change *c, const struct table_option *o, struct err *err)
 {
     bool has_oids = false;
-    enum status st = truth_of(o, c->mem, &has_oids, err);
+    enum status st = option_truth(o, c->mem, &has_oids, err);
 
     if (st == ST_OK && has_oids)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -247,7 +230,7 @@ static enum status set_changes(struct change *c, struct table *t, const struct t
 
     t->changes = t->changes_implied = false;
     if (!resets)
-        TRY(truth_of(o, c->mem, &t->changes, err));
+        TRY(option_truth(o, c->mem, &t->changes, err));
     if (t->changes && catalog_is_temp(t->id))
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "temporary tables have no change stream");
@@ -322,6 +305,10 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
         }
         if (strcmp(o->name.name, "cache_lease") == 0) {
             TRY(set_cache_lease(c, t, o, resets, err));
+            continue;
+        }
+        if (strcmp(o->name.name, OPTION_PROTECTED) == 0) {
+            TRY(ddl_protect_table(c, t, o, resets, err));
             continue;
         }
         if (strcmp(o->name.name, "oids") == 0) {

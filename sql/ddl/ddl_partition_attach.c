@@ -2,6 +2,7 @@
 #include "sql/bind/refs.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/protection.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_trigger.h"
@@ -159,6 +160,7 @@ static enum status detach(struct change *c, const struct table *parent, const st
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "relation \"%s\" is not a partition of relation \"%s\"", t->name,
                        parent->name);
+    TRY(protection_check_table(c->catalog, parent, "detach a partition from", err));
     for (size_t i = 0; i < t->n_indexes; i++)
         indexes[i].parent_link = 0;
     for (size_t i = 0; i < t->n_constraints; i++) {

@@ -8,6 +8,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_protection.h"
 #include "sql/parse/deparse.h"
 #include "sql/services/quota/quota_setting.h"
 #include "sql/settings/settings.h"
@@ -26,8 +27,9 @@ static enum status remove_all(struct change *c, uint32_t of, const char *prefix,
         enum status st = ST_OK;
 
         if (o->kind == OBJECT_SETTING && o->schema == of &&
-            (prefix == NULL || (strncmp(o->name, prefix, strlen(prefix)) == 0 &&
-                                may_keep(c, o->name + strlen(prefix)))))
+            (prefix == NULL ||
+             (strncmp(o->name, prefix, strlen(prefix)) == 0 &&
+              strcmp(o->name, PROTECTION_SETTING) != 0 && may_keep(c, o->name + strlen(prefix)))))
             st = ddl_put_text(c, OBJECT_SETTING, of, o->name, NULL, err);
         if (st != ST_OK)
             return st;
@@ -83,6 +85,8 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
         of = in = database.id;
         is_restored = database_is_staged(&database);
     }
+    if (protection_is_set_by(s))
+        return ddl_protect_database(c, of, set, err);
     if (s->of == SETTING_OF_ROLE) {
         TRY(ddl_find_role(c, &s->roles.items[0], &role, err));
         if (role->id >= ROLES_DATABASE_OWNER_ID && role->id <= ROLES_UNOWNED_ID && !ddl_is_free(c))

@@ -40,9 +40,9 @@ static enum status truncate(struct change *c, const struct table *t, struct err 
 
     TRY(ddl_check_no_events(c, t, "TRUNCATE", err));
     TRY(ddl_absorb_builds(c, copy, err));
+    c->truncates = true;
     for (size_t k = 0; k < t->n_indexes; k++)
         TRY(ddl_forget(c, t, t->indexes[k].id, err));
-    c->truncates = true;
     copy->n_truncations += t->changes;
     TRY(ddl_take_index_ids(c, copy, copy->n_indexes, &id, err));
     for (size_t k = 0; k < copy->n_indexes; k++)

@@ -14,6 +14,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/protection.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/check.h"
@@ -350,6 +351,7 @@ static enum status delete_rows(struct restore_run *run, struct err *err)
         const struct catalog *now = run->session->catalog;
 
         TRY(find_current(run, i, &o, err));
+        TRY(protection_check_table(run->session->catalog, o->table, "truncate", err));
         TRY(restore_check_references(r, now, o->table, err));
         restore_enter_index_settings(run, now, o->table, &overrides);
         sql = arena_printf(&run->mem, "%s%s t%zu AS (DELETE FROM %s)", sql, i > 0 ? "," : "", i,

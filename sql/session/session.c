@@ -15,6 +15,7 @@
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
 #include "sql/recovery/dump/dump_protection.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/resend_protocol.h"
 #include "sql/session/session_cache.h"
@@ -270,6 +271,7 @@ void session_close(struct session *s)
     func_regex_free(s->env.regex);
     activity_close(s->activity);
     session_stats_close(s);
+    audit_session_close(s);
     row_numbers_free(s->env.row_numbers);
     tenancy_close(&s->tenancy);
     settings_free(s->settings);

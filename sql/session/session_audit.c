@@ -14,6 +14,8 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
+#include "sql/session/audit_content.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/session_int.h"
 
 struct audit {
@@ -176,10 +178,18 @@ static const char *user_of(const struct session *s)
 /* How every line ends. */
 #define WHERE_FORMAT " database=\"%s\""
 
-void session_audit(const struct session *s, const char *what)
+void session_log_audit(const struct session *s, const char *what)
 {
     log_audit(s->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, WHO_ARGS(s),
               what, s->env.database);
+}
+
+void session_audit(const struct session *s, const char *what)
+{
+    const struct audit_actor who = audit_actor_of(s);
+
+    session_log_audit(s, what);
+    audit_table_access(s->db->opts.log, &who, what);
 }
 
 /* It runs for each row, and is logged once. */
@@ -259,7 +269,8 @@ void session_audit_restored(const struct session *s, const struct catalog *then,
 
 struct audit_trail {
     const struct sql_database *db;
-    char *client, *user, *role, *database;
+    int64_t session;
+    char *client, *login, *user, *role, *database;
     struct {
         ARRAY_OF(uint32_t)
     } logged;
@@ -273,7 +284,9 @@ struct audit_trail *audit_trail_new(const struct session *s)
         return NULL;
     t = xcalloc(1, sizeof *t);
     t->db = s->db;
+    t->session = s->env.pid;
     t->client = xstrdup(s->client);
+    t->login = xstrdup(s->user);
     t->user = xstrdup(s->who.shown.session);
     t->role = xstrdup(s->who.shown.current);
     t->database = xstrdup(s->env.database);
@@ -284,6 +297,7 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
 {
     struct audit_trail *t = trail;
     struct arena mem;
+    const char *what;
 
     if (t == NULL)
         return;
@@ -296,9 +310,14 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
         return;
     *ARRAY_PUSH(&t->logged) = table;
     arena_init(&mem, 0);
-    log_audit(t->db->opts.log, LOG_INFO, "sql.audit",
-              WHO_FORMAT "SELECT=%s via=changes" WHERE_FORMAT, t->client, t->user, t->role,
-              name_field(c, catalog_object_by_id(c, table), &mem), t->database);
+    what = arena_printf(&mem, "SELECT=%s via=changes",
+                        name_field(c, catalog_object_by_id(c, table), &mem));
+    log_audit(t->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, t->client,
+              t->user, t->role, what, t->database);
+    audit_table_access(
+        t->db->opts.log,
+        &(struct audit_actor){t->session, t->client, t->login, t->user, t->role, t->database},
+        what);
     arena_fini(&mem);
 }
 
@@ -309,6 +328,7 @@ void audit_trail_free(void *trail)
     if (t == NULL)
         return;
     free(t->client);
+    free(t->login);
     free(t->user);
     free(t->role);
     free(t->database);
@@ -358,10 +378,7 @@ void session_audit_object(const struct session *s, const char *tag, const struct
 
 static const char *role_text(const struct session *s, const struct role_name *r)
 {
-    return r->word == ROLE_NAMED     ? r->name
-           : r->word == ROLE_CURRENT ? s->who.shown.current
-           : r->word == ROLE_SESSION ? s->who.shown.session
-                                     : "public";
+    return audit_role_text(r, &s->who.shown);
 }
 
 /* A line for each role, and for each member that GRANT or REVOKE names. */
@@ -436,10 +453,13 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
 
 void session_log_denied(const struct session *s, const struct err *err)
 {
+    const char *message;
+
     if (err == NULL || strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return;
-    (s->db->opts.audit != NULL ? log_audit : log_event)(
-        s->db->opts.log, LOG_WARN, "sql.denied", WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
-        WHO_ARGS(s), err->reason == REASON_RAISED_BY_ROUTINE ? "raised by a routine" : err->msg,
-        s->env.database);
+    message = err->reason == REASON_RAISED_BY_ROUTINE ? "raised by a routine" : err->msg;
+    audit_denied(s, message);
+    (s->db->opts.audit != NULL ? log_audit : log_event)(s->db->opts.log, LOG_WARN, "sql.denied",
+                                                        WHO_FORMAT "error=\"%s\"" WHERE_FORMAT,
+                                                        WHO_ARGS(s), message, s->env.database);
 }

@@ -17,6 +17,11 @@ struct audit_trail *audit_trail_new(const struct session *s);
 /* Logs that the table's changes are read, if `c` has it audited and the trail has not logged it. */
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table);
 void audit_trail_free(void *trail);
+/* Logs that a change stream reads the table. */
+void session_audit_changes(void *session, uint32_t table);
+
+/* Writes these fields as a line of the server log, but not to the audit stream. */
+void session_log_audit(const struct session *s, const char *what);
 
 /* For run_pool.audit. Logs the reads of a function that no statement's plan lists: one that
  * computes a stored value, or validates rows. */

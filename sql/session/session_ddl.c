@@ -17,6 +17,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/copied_placement.h"
 #include "sql/session/eviction.h"
 #include "sql/session/guest_session.h"
@@ -562,6 +563,14 @@ static bool may_show_values(const struct err *err)
                            strncmp(err->sqlstate, "23", 2) == 0 || err->context[0] != '\0');
 }
 
+static enum status check_allowed_in_block(const struct stmt *stmt, struct err *err)
+{
+    if (stmt->kind != STMT_DATABASE || stmt->database->act > DATABASE_DROP)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                   "%s cannot run inside a transaction block", stmt_tag(stmt));
+}
+
 static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                            struct err *err)
 {
@@ -571,6 +580,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     struct ddl_env env = statement_env(s, in_block, &changed);
     struct catalog *with_temp = NULL;
     uint32_t busy_table = 0;
+    int64_t audited = 0;
     bool temp, nothing;
     enum status st = ST_OK;
 
@@ -585,14 +595,13 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
             err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
             "permission denied: role \"%s\" no longer exists or is no longer granted to you",
             session_chosen_role(s));
-    if (in_block && stmt->kind == STMT_DATABASE && stmt->database->act <= DATABASE_DROP)
-        return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
-                       "%s cannot run inside a transaction block", stmt_tag(stmt));
+    TRY(in_block ? check_allowed_in_block(stmt, err) : ST_OK);
     if (stmt->kind == STMT_PLACEMENT)
         TRY(s->db->hooks->check_placement(s, stmt->placement->policy, err));
     TRY(copied_placement_check_like(s, stmt, err));
     TRY(session_is_temp(s, stmt, &temp, err));
     TRY(temp ? restriction_check_temp(s, err) : ST_OK);
+    audited = temp ? 0 : audit_begin_statement(s, stmt);
     s->last = false;
     s->batch.kept |= !in_block;
     if (several)
@@ -630,6 +639,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
 out:
     if (st == ST_REJECT && may_show_values(err))
         session_audit_change(s, stmt);
+    audit_end_change(s, audited, changed, st, err);
     catalog_unref(with_temp);
     gathered_fini(&rows);
     return st;

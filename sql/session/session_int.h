@@ -329,6 +329,7 @@ struct session {
     struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
     struct session_route *route; /* owned; NULL until a statement wants routing hints */
     struct session_routines routines;
+    struct audit_session *audit; /* owned; NULL without an audit stream */
     struct session_stats stats;
     struct tenancy tenancy;
     bool replication;        /* session_options.replication */
@@ -525,7 +526,6 @@ enum status session_transaction_outcome(struct session *s, const char *id_text, 
 void session_note_audit(const struct session *s, struct prepared *p); /* a new plan */
 void session_audit(const struct session *s, const char *what);
 void session_audit_statistics(void *session, uint32_t table, uint32_t column);
-void session_audit_changes(void *session, uint32_t table); /* a stream or watch reads them */
 void session_audit_change(const struct session *s, const struct stmt *stmt);
 void session_log_denied(const struct session *s, const struct err *err); /* if it says 42501 */
 

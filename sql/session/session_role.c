@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -157,6 +158,7 @@ void session_know_roles(struct session *s)
     settings_tell_superuser(s->settings, s->who.shown.superuser);
     is_renamed = strcmp(s->who.shown.current, has_role ? role : session) != 0;
     settings_act_as(s->settings, is_renamed ? s->who.shown.current : NULL);
+    audit_roles(s, chain);
 }
 
 /* The bootstrap superuser can neither be dropped nor lose the attribute. */

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/session/altered_tables.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/row_locks.h"
@@ -95,6 +96,7 @@ static enum status set_savepoint(struct session *s, const char *name, struct err
                             .catalog_from = s->catalog->from,
                             .first = !s->touched && s->mode == TXN_READ_WRITE};
     s->own_sequences.has_savepoint = true;
+    audit_savepoint_set(s, s->n_savepoints);
     if (s->routines.is_guest) /* it has no writes to undo, and must not undo its host's */
         return ST_OK;
     n = txn_savepoint(s->txn);
@@ -141,6 +143,7 @@ static enum status restore(struct session *s, size_t n, bool schema_too, struct 
     const struct savepoint *p = &s->savepoints[n - 1];
     enum status st = ST_OK;
 
+    audit_rolled_back_to(s, n);
     /* A strong table lock lasts as long as the lock on all rows that came with it. */
     if (unlock_rows_since(s, n) && !MUTATED(table_lock_outlasts_savepoint))
         txn_unlock_tables(s->txn, p->used.table_locks);

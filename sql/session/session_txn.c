@@ -9,6 +9,7 @@
 #include "sql/catalog/names.h"
 #include "sql/exec/exec_row_version.h"
 #include "sql/func/func_ctid.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
 #include "sql/session/eviction.h"
 #include "sql/session/session_hooks.h"
@@ -514,6 +515,7 @@ static enum status commit_txn(struct session *s, struct err *err)
         if (st == ST_OK && ts != 0)
             s->last_commit = ts;
     }
+    audit_commit_ended(s, st, err);
     if (st == ST_OK && s->pending_builds.n > 0)
         finish_builds(s);
     else
@@ -546,6 +548,7 @@ void session_rollback_own(struct session *s)
     close_runs(s);
     if (s->txn != NULL)
         txn_rollback(s->txn);
+    audit_rolled_back_to(s, 0);
     forget_txn(s);
 }
 

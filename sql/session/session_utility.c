@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/protection.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/ddl/ddl.h"
 #include "sql/ddl/ddl_delete.h"
@@ -14,11 +15,13 @@
 #include "sql/limits.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/password_policy.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
+#include "sql/session/session_audit.h"
 #include "sql/session/session_explain.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -519,9 +522,9 @@ static enum status do_alter_cluster(struct session *s, const struct alter_cluste
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this server does not support cluster changes");
     if (o->audit != NULL)
-        session_audit(s, t->change == CLUSTER_PURGE
-                             ? "change=\"ALTER CLUSTER PURGE DROPPED\" object=\"\""
-                             : "change=\"ALTER CLUSTER\" object=\"\"");
+        session_log_audit(s, t->change == CLUSTER_PURGE
+                                 ? "change=\"ALTER CLUSTER PURGE DROPPED\" object=\"\""
+                                 : "change=\"ALTER CLUSTER\" object=\"\"");
     st = t->change == CLUSTER_PURGE ? s->db->hooks->before_purge(s, err) : ST_OK;
     if (st == ST_OK)
         st = o->cluster_change(o->cluster_info_arg, t, &how, err);
@@ -555,7 +558,8 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
     if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL)
-        st = session_check_setting(s, stmt->role->setting, err);
+        st = protection_is_set_by(stmt->role) ? ST_OK
+                                              : session_check_setting(s, stmt->role->setting, err);
     else if (stmt->kind == STMT_ROLE)
         st = password_policy_check(s, stmt->role, err);
     if (st != ST_OK)
@@ -585,6 +589,7 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
 {
     struct given_params outer = s->given;
     struct redo_mark redo;
+    int64_t audited;
     enum status st = session_authorize(s, p->stmt, err);
 
     if (st == ST_OK)
@@ -597,7 +602,9 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     s->given = (struct given_params){p->types, p->declared, params,
                                      params == NULL ? 0 : p->n_params, p->variables};
     redo = redo_begin_utility(s);
+    audited = stmt_has(p->stmt, STMT_ADMINISTERS) ? audit_begin_statement(s, p->stmt) : 0;
     st = dispatch(s, p, params, out, tag, tag_size, err);
+    audit_end_action(s, audited, st, err);
     redo_end_utility(s, redo, p->stmt, st);
     s->given = outer;
     return st;

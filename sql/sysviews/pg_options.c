@@ -4,6 +4,7 @@
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/protection.h"
 #include "sql/catalog/publication.h"
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
@@ -177,6 +178,8 @@ static void add_table(struct options *o, const struct object *table)
 
     if (t->partitioning == NULL) /* PostgreSQL would refuse the dump */
         add_declared(o, t->declared);
+    else if (table_is_protected(t))
+        add(o, OPTION_PROTECTED, PROTECTED_VALUE);
     if (table_declares_history(t))
         add_span(o, "history", t->history_ns / 1000);
     if (t->cache_lease_ns != 0)

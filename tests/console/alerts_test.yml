@@ -272,6 +272,25 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'meridian_audit_failing{instance="good"}', values: 0+0x40}
+      - {series: 'meridian_audit_failing{instance="bad"}', values: 1+0x40}
+      - {series: 'meridian_audit_records_lost_total{instance="good"}', values: 3+0x40}
+      - {series: 'meridian_audit_records_lost_total{instance="briefly"}', values: 0 0 0 2+0x37}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: MeridianAuditFailing
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: bad}
+            exp_annotations:
+              summary: "bad cannot write its audit file"
+              runbook: docs/operations/alerts.md#meridianauditfailing
+          - exp_labels: {severity: critical, instance: briefly}
+            exp_annotations:
+              summary: "briefly cannot write its audit file"
+              runbook: docs/operations/alerts.md#meridianauditfailing
+
+  - interval: 15s
+    input_series:
       - {series: 'meridian_import_sources_stopped{instance="good"}', values: 0+0x40}
       - {series: 'meridian_import_sources_stopped{instance="bad"}', values: 1+0x40}
     alert_rule_test:

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/audit_file.h"
 #include "base/clock.h"
 #include "base/descriptors.h"
 #include "base/log.h"
@@ -74,6 +75,8 @@ static int wait_for_stop(const struct process *p)
 
         if (sig == SIGTERM || sig == SIGINT)
             return sig;
+        if (sig == SIGHUP || sig == SIGUSR1)
+            audit_file_reopen(log_audit_file(p->log));
         if (sig == SIGHUP) {
             notify_supervisor(p->log, "RELOADING=1");
             reload_configuration(p->server, p->opts, p->argc, p->argv, p->log);
@@ -129,6 +132,17 @@ out:
     return st;
 }
 
+static enum status open_audit_file(const struct process *p, struct err *err)
+{
+    struct audit_file *f = NULL;
+    enum status st = ST_OK;
+
+    if (p->opts->audit_file != NULL)
+        st = audit_file_open(p->opts->audit_file, p->opts->node, p->log, &f, err);
+    log_set_audit_file(p->log, f);
+    return st;
+}
+
 static int serve(struct process *p)
 {
     const struct options *opts = p->opts;
@@ -140,7 +154,7 @@ static int serve(struct process *p)
     p->log = log_new(STDERR_FILENO, opts->log_level, name);
     if (opts->log_json)
         log_use_json(p->log);
-    if (preflight_check(opts, p->log, &err) != ST_OK) {
+    if (preflight_check(opts, p->log, &err) != ST_OK || open_audit_file(p, &err) != ST_OK) {
         rc = EXIT_BAD_FLAGS;
     } else if (run_node(p, &err) != ST_OK) {
         log_err(p->log, LOG_ERROR, "node.open", &err);
@@ -148,6 +162,7 @@ static int serve(struct process *p)
     }
     if (rc != EXIT_SUCCESS)
         print_failure("meridiand", &err);
+    audit_file_close(log_audit_file(p->log));
     log_free(p->log);
     return rc;
 }

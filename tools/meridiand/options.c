@@ -480,6 +480,10 @@ static const struct option_def defs[] = {
      "Log logins, schema changes, and every statement that needs a table privilege that ROLE "
      "holds (default: no audit log).",
      TEXT(audit)},
+    {"audit-file", "FILE",
+     "Append the audit stream to FILE: a line of JSON for each login, change of role, schema "
+     "change, backup and restore. SIGHUP and SIGUSR1 reopen it (default: no audit stream).",
+     TEXT(audit_file)},
 
     {.help = "Clock"},
     {"time", "SOURCE",

@@ -47,6 +47,7 @@ struct options {
     bool tls_ca_optional;
     char *rpc_cert, *rpc_key, *rpc_ca; /* between nodes: all three, or none */
     char *audit;                       /* role; NULL: none */
+    char *audit_file;                  /* NULL: none */
     char *listen_rpc;
     char *advertise_rpc; /* NULL: as listen_rpc */
     char *locality;      /* as locality_print has it; NULL: it says none */

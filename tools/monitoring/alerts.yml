@@ -160,6 +160,13 @@ groups:
           summary: "{{ $labels.instance }} cannot write indexes of another version of ICU"
           runbook: docs/operations/alerts.md#meridianindexoutdated
 
+      - alert: MeridianAuditFailing
+        expr: meridian_audit_failing > 0 or increase(meridian_audit_records_lost_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit file"
+          runbook: docs/operations/alerts.md#meridianauditfailing
+
       - alert: MeridianImportStopped
         expr: meridian_import_sources_stopped > 0
         for: 1m

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/audit_file.h"
 #include "base/check.h"
 #include "base/log_fields.h"
 #include "base/scram_password.h"
@@ -128,7 +129,29 @@ const char *login_name_in_token(struct logins *l, const char *token, struct aren
 
 bool logins_are_audited(const struct logins *l)
 {
-    return l->opts.audits;
+    return l->opts.audits || log_audit_file(l->opts.log) != NULL;
+}
+
+/* `reason` is NULL if the login was accepted. */
+static void audit_attempt(const struct logins *l, const struct login_attempt *a, const char *reason)
+{
+    struct audit_file *file = log_audit_file(l->opts.log);
+    struct audit_record r = {.event = reason == NULL ? "login.accepted" : "login.refused"};
+
+    if (file == NULL)
+        return;
+    audit_put_text(&r, "client", a->client);
+    audit_put_clipped(&r, "database", a->database, 63);
+    audit_put_clipped(&r, "user", a->user, 63);
+    audit_put_clipped(&r, "role", reason == NULL ? a->role : NULL, 63);
+    audit_put_text(&r, "port", a->port->name);
+    audit_put_bool(&r, "tls", a->uses_tls);
+    audit_put_text(&r, "method", a->method);
+    if (a->line != 0)
+        audit_put_number(&r, "line", (int64_t)a->line);
+    audit_put_clipped(&r, "identity", a->identity, 255);
+    audit_put_text(&r, "reason", reason);
+    (void)audit_file_write(file, &r); /* nothing refers to it */
 }
 
 /* Completes the fields with what is known of the attempt, writes them, and frees them. */
@@ -154,6 +177,7 @@ void login_log_refused(const struct logins *l, const struct login_attempt *a, co
 
     if (a->is_anonymous)
         return;
+    audit_attempt(l, a, reason);
     log_add_fields(&fields, "client=%s user=\"%.63s\" refused=%s database=\"%.63s\"", a->client,
                    a->user, reason, a->database);
     if (detail != NULL)
@@ -165,6 +189,7 @@ void login_log_accepted(const struct logins *l, const struct login_attempt *a)
 {
     struct buf fields = {0};
 
+    audit_attempt(l, a, NULL);
     if (!l->opts.audits)
         return;
     log_add_fields(&fields, "client=%s user=\"%.63s\" role=\"%.63s\" database=\"%.63s\" port=%s",

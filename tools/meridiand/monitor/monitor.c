@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/metrics_view.h"
 #include "sql/services/monitoring.h"
+#include "sql/session/audit_stream.h"
 #include "sql/sysviews/virtual_imports.h"
 #include "tools/meridiand/monitor/history.h"
 #include "tools/meridiand/monitor/problems.h"
@@ -45,6 +46,7 @@ struct monitor *monitor_new(const struct monitor_options *options)
     readings_publish(&(struct readings){0}, metrics);
     job_findings_publish(&(struct job_findings){0}, metrics);
     imports_register_gauges(metrics);
+    audit_publish_metrics(options->db);
     metric_set(metrics_gauge(metrics, "meridian_process_start_time_seconds",
                              "Unix time at which the node started."),
                wall_clock_us() / (NS_PER_S / NS_PER_US));
@@ -113,6 +115,7 @@ static int64_t run_round(void *arg)
     arena_init(&mem, 0);
     readings_take(m->o.info, &mem, &readings);
     readings_publish(&readings, m->o.info->metrics);
+    audit_publish_metrics(m->o.db);
     history_add(m->history, time_us, &readings);
     if (m->warm)
         judge(m, &readings, &mem);

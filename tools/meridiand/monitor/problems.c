@@ -203,6 +203,15 @@ static const char *certificate_expiring(const struct evidence *e)
     return arena_printf(e->mem, "A certificate needs renewal: %s.", problem.text);
 }
 
+static const char *audit_failing(const struct evidence *e)
+{
+    if (gauge(e, "meridian_audit_failing") == 0)
+        return NULL;
+    return arena_printf(e->mem,
+                        "The audit file cannot be written or reopened. Records lost: %" PRId64 ".",
+                        gauge(e, "meridian_audit_records_lost_total"));
+}
+
 static const char *tablet_limit(const struct evidence *e)
 {
     return gauge(e, "meridian_tablets_at_limit") != 0
@@ -259,6 +268,8 @@ static const struct rule {
      "Run \"chronyc tracking\" on its host, and restore its time source."},
     {"MeridianIndexOutdated", "critical", index_outdated,
      "Run all nodes with one version of ICU, and follow the rebuilds in SHOW JOBS."},
+    {"MeridianAuditFailing", "critical", audit_failing,
+     "Free space for the audit file or correct its permissions, then reload the node."},
     {"MeridianUnderReplicated", "warning", under_replicated,
      "Bring the missing node back or replace it. Do not stop another node meanwhile."},
     {"MeridianDiskLow", "warning", disk_low, "Enlarge the file system, or add a node."},
