@@ -21,6 +21,7 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(MeridianFloor)
+include(Hardening)
 
 find_package(Threads REQUIRED)
 find_package(nng REQUIRED)
@@ -62,6 +63,7 @@ mrd_floor(sql BELOW recovery USES ${GMP_LIB} ${PCRE2_LIB} ${UNISTRING_LIB} ${STE
 
 add_subdirectory(tools)
 if(MRD_TESTS)
+  mrd_end_hardening()
   enable_testing()
   add_subdirectory(tests)
 endif()
