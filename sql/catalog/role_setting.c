@@ -25,7 +25,8 @@ uint32_t role_setting_database(const char *name)
 bool setting_affects_values(const char *name)
 {
     if (strchr(name, '.') != NULL)
-        return strncasecmp(name, "quota.", strlen("quota.")) != 0;
+        return strncasecmp(name, "quota.", strlen("quota.")) != 0 &&
+               strncasecmp(name, "objective.", strlen("objective.")) != 0;
     return strcasecmp(name, "default_text_search_config") == 0 ||
            strcasecmp(name, "timezone") == 0 || strcasecmp(name, "datestyle") == 0;
 }

@@ -19,6 +19,7 @@
 #include "sql/services/activity/usage_cluster.h"
 #include "sql/services/expiry.h"
 #include "sql/services/locks/advisory.h"
+#include "sql/services/objectives/objectives.h"
 #include "sql/services/outdated_indexes.h"
 #include "sql/services/sequence_peers.h"
 #include "sql/services/session_analyze.h"
@@ -53,6 +54,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->statement_stats = statement_stats_new(opts->peers);
     db->usage = usage_new(opts->peers);
     db->quotas = quotas_new(opts->space, db->cache, opts->peers, opts->metrics);
+    db->objectives = objectives_new(db->cache, opts->peers);
     db->throttle = conflict_throttle_new(opts->metrics);
     db->cpu_load = cpu_load_new(NULL);
     db->watches = watch_hub_new(opts->space, db->cache, opts->metrics, opts->memory);
@@ -130,6 +132,7 @@ void sql_database_close(struct sql_database *db)
     usage_free(db->usage);
     job_shares_free(db->job_env.shares);
     quotas_free(db->quotas);
+    objectives_free(db->objectives);
     conflict_throttle_free(db->throttle);
     cpu_load_free(db->cpu_load);
     free(db);
@@ -138,6 +141,7 @@ void sql_database_close(struct sql_database *db)
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
     if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
+        !objectives_serve(db->objectives, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out) &&
         !usage_cluster_serve(db->usage, question, out) && !outdated_indexes_serve(question, out))
         activities_answer(db->activities, question, out);

@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_protection.h"
 #include "sql/parse/deparse.h"
+#include "sql/services/objectives/objective_setting.h"
 #include "sql/services/quota/quota_setting.h"
 #include "sql/settings/settings.h"
 
@@ -65,6 +66,18 @@ static enum status check_quota(const char *prefix, const char *name, const char 
     return quota_parse(kind, value, &limit, err);
 }
 
+static enum status check_objective(struct change *c, const char *prefix, const char *name,
+                                   const char *value, struct err *err)
+{
+    if (objective_is_unknown(name)) /* no error: it is a valid custom parameter */
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "\"%s\" sets no objective; the settings are " OBJECTIVE_SETTING_NAMES, name);
+    if (!objective_is_setting(name))
+        return ST_OK;
+    return strcmp(prefix, SETTING_PLAIN) != 0 ? quota_misplaced(name, err)
+                                              : objective_check_value(name, value, err);
+}
+
 enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err)
 {
     const struct set_stmt *set = s->setting;
@@ -105,6 +118,10 @@ enum status ddl_set(struct change *c, const struct role_stmt *s, struct err *err
     if (set->set == SET_VALUE)
         value = deparse_setting(set->name, &set->values, c->mem);
     TRY(check_quota(prefix, set->name, value, err));
+    if (value != NULL)
+        TRY(check_objective(c, prefix, set->name, value, err));
+    if (value != NULL && !is_restored) /* a restore must not fail for it */
+        TRY(objective_check_room(c->catalog, of, set->name, err));
     if (value != NULL && quota_is_unknown(set->name)) /* no error: it is a valid custom parameter */
         ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                    "\"%s\" limits nothing; the quotas are %s, %s, %s and %s", set->name,

@@ -33,6 +33,11 @@ void sql_update_import_gauges(struct sql_database *db, const struct txn_patience
     catalog_unref(c);
 }
 
+struct objectives *sql_objectives(struct sql_database *db)
+{
+    return db->objectives;
+}
+
 const char *sql_table_of_key(struct sql_database *db, struct bytes key,
                              const struct txn_patience *how, struct arena *mem)
 {

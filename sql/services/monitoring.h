@@ -6,6 +6,8 @@
 
 #include "sql/session/session.h"
 
+struct objectives;
+
 /* Takes a schema lease, which also refreshes the catalog that sql_login_cached() uses. Sets
  * *out_restoring if the cluster is being restored and admits only superusers. */
 enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patience *how,
@@ -13,6 +15,9 @@ enum status sql_confirm_catalog(struct sql_database *db, const struct txn_patien
 
 /* Sets the gauges of moves from other databases. Without a catalog they keep their values. */
 void sql_update_import_gauges(struct sql_database *db, const struct txn_patience *how);
+
+/* Returns the node's objectives (objectives/objectives.h), which last as long as the database. */
+struct objectives *sql_objectives(struct sql_database *db);
 
 /* Returns the name of the user table that a key belongs to, in mem, or NULL. */
 const char *sql_table_of_key(struct sql_database *db, struct bytes key,

@@ -174,6 +174,7 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     session_open_facts(s);
     session_open_routines(s);
     session_stats_open(s);
+    session_objectives_open(s, opts);
     s->env.row_numbers = row_numbers_new(rng_next(s->rng));
     session_begin_settings(s, opts->application_name);
     session_begin_mode(s);

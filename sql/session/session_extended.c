@@ -25,10 +25,20 @@ static enum status fail(struct session *s, enum status st, struct err *err)
     return st;
 }
 
+/* Like fail(), for a step before the statement runs. waited_ns is cluster_wait_ns() at the step's
+ * start, or INT64_MAX if the step starts no statement_timeout of its own. */
+static enum status fail_early(struct session *s, int64_t waited_ns, enum status st, struct err *err)
+{
+    if (st != ST_OK)
+        session_objectives_refuse(s, cluster_wait_ns(&thread_time) - waited_ns, st, err);
+    return fail(s, st, err);
+}
+
 enum status session_prepare(struct session *s, const char *name, const char *text,
                             const enum sql_type *param_types, size_t n_params, struct err *err)
 {
     int64_t planned_ns = thread_time.ns[TIME_PLANNING];
+    int64_t waited_ns = cluster_wait_ns(&thread_time);
     struct prepared *p;
     enum status st = ST_OK;
 
@@ -46,7 +56,7 @@ enum status session_prepare(struct session *s, const char *name, const char *tex
     p->planning_ns = thread_time.ns[TIME_PLANNING] - planned_ns;
     TRY(session_add_prepared(s, p, err));
 out:
-    return fail(s, st, err);
+    return fail_early(s, waited_ns, st, err);
 }
 
 static enum status find_statement(struct session *s, const char *name, struct prepared **out,
@@ -109,7 +119,7 @@ enum status session_describe(struct session *s, const char *name, const enum sql
     *out_params = p->types;
     *out_n_params = p->n_params;
 out:
-    return fail(s, st, err);
+    return fail_early(s, INT64_MAX, st, err);
 }
 static struct portal **portal_at(struct session *s, const char *name)
 {
@@ -222,7 +232,7 @@ enum status session_bind(struct session *s, const char *portal, const char *stat
     if (st != ST_OK)
         portal_close(s, q);
 out:
-    return fail(s, st, err);
+    return fail_early(s, INT64_MAX, st, err);
 }
 
 static enum status find_portal(struct session *s, const char *name, struct portal **out,

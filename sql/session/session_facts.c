@@ -646,6 +646,7 @@ void session_open_facts(struct session *s)
     s->env.executor = &executor;
     s->env.activities = s->db->activities;
     s->env.quotas = s->db->quotas;
+    s->env.objectives = s->db->objectives;
     s->env.topology = s->db->opts.topology;
     s->env.status = &s->db->opts.status;
 }

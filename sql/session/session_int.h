@@ -56,6 +56,7 @@ struct sql_database {
     struct statement_stats *statement_stats;
     struct usage *usage;
     struct quotas *quotas;
+    struct objectives *objectives;
     struct conflict_throttle *throttle;
     struct cpu_load *cpu_load;
     struct watch_hub *watches;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/roles.h"
+#include "sql/services/objectives/objectives.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
@@ -33,6 +34,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
     session_know_roles(s);
     session_note_mode(s, c);
     quotas_refresh(s->db->quotas);
+    objectives_follow(s->db->objectives, c);
 }
 
 void session_forget_roles(struct session *s)
@@ -231,6 +233,17 @@ struct catalog *session_last_catalog_for_superuser(struct session *s,
     return s->env.user->superuser ? catalog_ref(s->who.by) : NULL;
 }
 
+void session_use_last_roles(struct session *s)
+{
+    struct catalog *c;
+
+    if (s->txn != NULL && s->who.by != NULL) /* its own changes of roles count */
+        return;
+    c = catalog_cache_last(s->db->cache);
+    if (c != NULL)
+        use_roles_if_newer(s, c);
+}
+
 /* 22023 as in PostgreSQL: it is the value of a setting that is wrong. */
 static enum status check_role(struct session *s, const char *name, bool session, uint32_t *out_id,
                               struct err *err)
@@ -309,7 +322,7 @@ static enum status set_value(struct session *s, const char *name, const char *va
     uint32_t id = 0;
     enum status st = ST_OK;
 
-    if (quota_kind_of(name) != QUOTA_KINDS)
+    if (quota_kind_of(name) != QUOTA_KINDS || objective_is_setting(name))
         return quota_misplaced(name, err);
     if (strcasecmp(name, role_id_setting) == 0 || strcasecmp(name, session_id_setting) == 0)
         return settings_deny(name, err);

@@ -31,5 +31,7 @@ const char *session_chosen_role(const struct session *s);
  * it makes the current role a superuser. Otherwise NULL: other roles need current privileges. */
 struct catalog *session_last_catalog_for_superuser(struct session *s,
                                                    const struct txn_patience *how);
+/* Takes the session's roles from the last catalog that the node saw, without waiting. */
+void session_use_last_roles(struct session *s);
 
 #endif

@@ -42,6 +42,7 @@ void session_stats_close(struct session *s)
 {
     statement_recorder_fini(&s->stats.recorder);
     usage_recorder_close(&s->stats.usage);
+    objective_meter_close(&s->stats.objectives.meter);
 }
 
 void session_stats_begin(struct session *s, const struct stmt *stmt, const char *source,
@@ -138,6 +139,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     admission_end(&t->ticket);
     if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
         usage_add(&t->usage, 0, 0, USAGE_DEADLOCKS, 1);
+    if (objective_meter_is_on(&t->objectives.meter))
+        session_objectives_end(s, ns, st, err);
     t->slot = statement_recorder_slot(&t->recorder, key,
                                       bytes_of(t->source + t->stmt->begin, t->stmt->len));
     if (thread_time.total_ns != t->before.total_ns || s->left_commit.txn != NULL || is_slow(t, ns))
@@ -203,6 +206,8 @@ void session_stats_end_settle(struct session *s, enum status st, const struct er
     time_account_since(&t->before, &t->commit.split);
     if (st != ST_OK)
         t->rows = 0;
+    if (t->objectives.in_flight != COVERS_NOTHING)
+        session_objectives_settle(s, ns, st, err);
     record(t, ns, &t->commit.split, st != ST_OK);
     if (t->commit.text != NULL && is_slow(t, ns))
         statement_log_slow(s, t->commit.text, ns, &t->commit.split, st == ST_OK ? NULL : err);

@@ -9,6 +9,7 @@
 #include "sql/parse/ast.h"
 #include "sql/services/activity/statement_stats.h"
 #include "sql/services/activity/usage.h"
+#include "sql/session/session_objectives.h"
 #include "txn/txn.h"
 
 struct session;
@@ -16,6 +17,7 @@ struct session;
 struct session_stats {
     struct statement_recorder recorder;
     struct usage_recorder usage;
+    struct session_objectives objectives;
     bool in_txn; /* a statement has begun since the last transaction was counted */
     struct admission_ticket ticket; /* attached to the thread while a statement runs */
     const struct log_settings *log; /* sql/settings/settings.h */

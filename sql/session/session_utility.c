@@ -97,6 +97,8 @@ static enum status catalog_to_show(struct session *s, const struct status_table 
     const struct txn_patience how = {mono_now() + QUORUM_WAIT_MS * (int64_t)NS_PER_MS, &s->cancel};
     enum status st;
 
+    if ((which->flags & STATUS_LAST_ROLES) != 0)
+        session_use_last_roles(s);
     if ((which->flags & STATUS_NO_CATALOG) != 0) {
         *out = NULL;
         return ST_OK;

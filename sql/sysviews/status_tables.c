@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/sysviews/virtual_imports.h"
+#include "sql/sysviews/virtual_objectives.h"
 #include "sql/sysviews/virtual_quotas.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/sysviews/virtual_streams.h"
@@ -62,8 +63,8 @@ static const struct virtual_column events_columns[] = {
 
 static enum status fill_topic(const struct virtual_source *from, struct virtual_rows *out,
                               struct err *err);
-static enum status fill_from_monitor(const struct virtual_source *from, struct virtual_rows *out,
-                                     struct err *err);
+static enum status fill_problems(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err);
 static enum status fill_events(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err);
 
@@ -83,8 +84,8 @@ static const struct status_table tables[] = {
     {&virtual_comments_view, .show = NULL},
     {&virtual_constraints_view, .show = "constraints", .flags = STATUS_BY_OBJECT},
     {&virtual_jobs_view, .show = "jobs"},
-    {VIEW("problems", problems_columns, fill_from_monitor), .show = "problems",
-     .flags = STATUS_NO_CATALOG},
+    {VIEW("problems", problems_columns, fill_problems), .show = "problems",
+     .flags = STATUS_NO_CATALOG | STATUS_LAST_ROLES},
     {VIEW("events", events_columns, fill_events), .show = "events", .flags = STATUS_LAST_CATALOG},
     {VIEW("tablets", virtual_tablets_columns, virtual_fill_tablets), .show = "tablets",
      .flags = STATUS_BY_OBJECT | STATUS_FILLS_ONE_TABLE},
@@ -104,6 +105,8 @@ static const struct status_table tables[] = {
      .flags = STATUS_LAST_CATALOG},
     {&virtual_statements_view, .show = "statements", .flags = STATUS_LAST_CATALOG},
     {&virtual_quotas_view, .show = "quotas"},
+    {&virtual_objectives_view, .show = "objectives",
+     .flags = STATUS_NO_CATALOG | STATUS_LAST_ROLES},
     {&virtual_streams_view, .show = NULL},
     {&virtual_imports_view, .show = "imports"},
 
@@ -236,6 +239,16 @@ static enum status fill_from_monitor(const struct virtual_source *from, struct v
     if (server->topic_rows == NULL)
         return ST_OK;
     return server->topic_rows(server->arg, out->table->name, &how, put_typed_row, out, err);
+}
+
+static enum status fill_problems(const struct virtual_source *from, struct virtual_rows *out,
+                                 struct err *err)
+{
+    enum status st = fill_from_monitor(from, out, err);
+
+    if (st == ST_OK)
+        virtual_hide_objective_problems(from, out);
+    return st;
 }
 
 /* The log names the roles and addresses of other clients. */

@@ -20,7 +20,8 @@ enum status_table_flag {
     STATUS_CATALOG_OPTIONAL = 1 << 3, /* likewise, with fewer details */
     STATUS_SUPERUSER = 1 << 4,        /* a topic that is costly or shows user data */
     STATUS_NUMBERED = 1 << 5,         /* the topic is followed by a number, as in log_7 */
-    STATUS_LAST_CATALOG = 1 << 6      /* SHOW works without a majority, but only for superusers */
+    STATUS_LAST_CATALOG = 1 << 6,     /* SHOW works without a majority, but only for superusers */
+    STATUS_LAST_ROLES = 1 << 7        /* its rows depend on the role, by the last known catalog */
 };
 
 struct status_table {

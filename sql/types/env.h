@@ -22,6 +22,7 @@ struct enum_defs;
 struct search_path;     /* sql/catalog/names.h */
 struct activities;      /* sql/services/activity/activity.h */
 struct statement_stats; /* sql/services/activity/statement_stats.h */
+struct objectives;      /* sql/services/objectives/objectives.h */
 struct quotas;          /* sql/services/quota/quotas.h */
 struct status_server;   /* sql/sysviews/status_tables.h */
 struct topology_source; /* placement/core/topology.h */
@@ -365,6 +366,7 @@ struct func_env {
     struct usage_recorder *usage;           /* NULL: nothing is counted */
     struct row_numbers *row_numbers;        /* for ctid; NULL outside a session */
     struct quotas *quotas;                  /* NULL: none are enforced */
+    struct objectives *objectives;          /* NULL: none are tracked */
     const struct topology_source *topology; /* which nodes there are; NULL: nobody knows */
     const struct status_server *status;     /* the rows of SHOW CLUSTER */
     struct run_pool *runs;                  /* knows the statement that runs; NULL: none does */

@@ -259,6 +259,48 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'meridian_objectives_fast_burn{job="good",instance="a"}', values: 0+0x40}
+      - {series: 'meridian_objectives_fast_burn{job="bad",instance="a"}', values: 1+0x40}
+      - {series: 'meridian_objectives_fast_burn{job="bad",instance="b"}', values: 1+0x40}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MeridianObjectiveFastBurn
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bad}
+            exp_annotations:
+              summary: "An objective burns its error budget fast"
+              runbook: docs/operations/alerts.md#meridianobjectivefastburn
+
+  - interval: 15s
+    input_series:
+      - {series: 'meridian_objectives_missed{job="good",instance="a"}', values: 0+0x40}
+      - {series: 'meridian_objectives_missed{job="bad",instance="a"}', values: 1+0x40}
+      - {series: 'meridian_objectives_missed{job="bad",instance="b"}', values: 1+0x40}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MeridianObjectiveMissed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad}
+            exp_annotations:
+              summary: "An objective has overspent its error budget"
+              runbook: docs/operations/alerts.md#meridianobjectivemissed
+
+  - interval: 15s
+    input_series:
+      - {series: 'meridian_objectives_slow_burn{job="good",instance="a"}', values: 0+0x40}
+      - {series: 'meridian_objectives_slow_burn{job="bad",instance="a"}', values: 1+0x40}
+      - {series: 'meridian_objectives_slow_burn{job="bad",instance="b"}', values: 1+0x40}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MeridianObjectiveSlowBurn
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bad}
+            exp_annotations:
+              summary: "An objective has burned its error budget for days"
+              runbook: docs/operations/alerts.md#meridianobjectiveslowburn
+
+  - interval: 15s
+    input_series:
       - {series: 'meridian_indexes_outdated{instance="good"}', values: 0+0x40}
       - {series: 'meridian_indexes_outdated{instance="bad"}', values: 2+0x40}
     alert_rule_test:

@@ -67,6 +67,7 @@ static const struct table {
     {"regions", "SHOW REGIONS"},
     {"replicas", "SHOW REPLICAS"},
     {"problems", "SHOW PROBLEMS"},
+    {"objectives", "SHOW OBJECTIVES"},
     {"events", "SHOW EVENTS"},
     {"cluster_version", "SHOW CLUSTER version"},
     {"cluster_metrics", "SHOW CLUSTER metrics"},

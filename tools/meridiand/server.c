@@ -743,7 +743,8 @@ static void open_monitor(struct server *sv)
                                    .peers = sv->peers,
                                    .db = sv->db,
                                    .backups = sv->backups,
-                                   .events = sv->events};
+                                   .events = sv->events,
+                                   .log = sv->log};
 
     sv->info.monitor = sv->monitor = monitor_new(&opts);
 }

@@ -152,6 +152,30 @@ groups:
           summary: "SQL memory on {{ $labels.instance }} is nearly used up"
           runbook: docs/operations/alerts.md#meridiansqlmemoryhigh
 
+      - alert: MeridianObjectiveFastBurn
+        expr: max by (job) (meridian_objectives_fast_burn) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "An objective burns its error budget fast"
+          runbook: docs/operations/alerts.md#meridianobjectivefastburn
+
+      - alert: MeridianObjectiveMissed
+        expr: max by (job) (meridian_objectives_missed) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An objective has overspent its error budget"
+          runbook: docs/operations/alerts.md#meridianobjectivemissed
+
+      - alert: MeridianObjectiveSlowBurn
+        expr: max by (job) (meridian_objectives_slow_burn) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An objective has burned its error budget for days"
+          runbook: docs/operations/alerts.md#meridianobjectiveslowburn
+
       - alert: MeridianIndexOutdated
         expr: meridian_indexes_outdated > 0
         for: 1m

@@ -23,7 +23,7 @@ enum quota_kind quota_kind_of(const char *setting);
 /* Returns 22023 for an invalid value. */
 enum status quota_parse(enum quota_kind kind, const char *value, int64_t *out,
                         struct err *err) MRD_CHECKED;
-/* Raises 0A000 for a quota that is set anywhere but on one role or one database. */
+/* Raises 0A000 for a quota or objective that is not set on one role or one database. */
 enum status quota_misplaced(const char *setting, struct err *err);
 /* Returns whether the setting has the prefix of quotas, but is none of them. */
 bool quota_is_unknown(const char *setting);

@@ -66,6 +66,7 @@ const ICONS = {
   heat: 'M4 4h16v16H4zM4 9.3h16M4 14.7h16M9.3 4v16M14.7 4v16',
   statements: 'M5 7l5 5l-5 5M13 17h6',
   sessions: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
+  objectives: `${CIRCLE}M12 7.5a4.5 4.5 0 1 0 0 9a4.5 4.5 0 0 0 0-9M12 12h.01`,
   jobs: `${CIRCLE}M12 7v5l3 2`,
   backups: 'M3 5h18v4H3zM5 9v10h14V9M10 13h4',
   imports: 'M12 3v12M7 10l5 5l5-5M4 16v4h16v-4',

@@ -8,13 +8,14 @@ import { heatPage } from './page_heat.js';
 import { backupsPage, importsPage, jobsPage } from './page_jobs.js';
 import { metricsPage } from './page_metrics.js';
 import { nodesPage } from './page_nodes.js';
+import { objectivesPage } from './page_objectives.js';
 import { overviewPage } from './page_overview.js';
 import { sessionsPage } from './page_sessions.js';
 import { statementsPage } from './page_statements.js';
 import { badge, segmented } from './widgets.js';
 
 const PAGES = [overviewPage, nodesPage, metricsPage, heatPage, statementsPage, sessionsPage,
-  jobsPage, backupsPage, importsPage, eventsPage];
+  objectivesPage, jobsPage, backupsPage, importsPage, eventsPage];
 const RANGE_MINUTES = [10, 30, 60];
 const REFRESH_MS = INTERVAL_MS / 2;
 

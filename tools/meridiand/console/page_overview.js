@@ -16,6 +16,8 @@ const DETAILS = new Map([
   ['MeridianHotKey', 'heat'], ['MeridianTabletLimit', 'heat'],
   ['MeridianJobStuck', 'jobs'], ['MeridianScrubFailed', 'jobs'],
   ['MeridianBackupLate', 'backups'], ['MeridianDiskSlow', 'metrics'],
+  ['MeridianObjectiveFastBurn', 'objectives'], ['MeridianObjectiveSlowBurn', 'objectives'],
+  ['MeridianObjectiveMissed', 'objectives'],
   ['MeridianIndexOutdated', 'jobs'], ['MeridianImportStopped', 'imports'],
 ]);
 

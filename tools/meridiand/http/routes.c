@@ -5,10 +5,12 @@
 
 #include "base/check.h"
 #include "base/version.h"
+#include "sql/services/monitoring.h"
 #include "tools/build_info/build_info.h"
 #include "tools/meridiand/http/api.h"
 #include "tools/meridiand/http/assets.h"
 #include "tools/meridiand/http/readiness.h"
+#include "tools/meridiand/monitor/objective_watch.h"
 
 static const char api_prefix[] = "/api/v1/";
 
@@ -60,6 +62,7 @@ static void answer_metrics(struct routes *r, struct http_response *out)
     out->status = HTTP_OK;
     out->content_type = "text/plain; version=0.0.4; charset=utf-8";
     metrics_text(r->node.info->metrics, &out->body);
+    objective_metrics_text(sql_objectives(r->node.db), &out->body);
     (void)snprintf(labels, sizeof labels, "{node=\"%" PRIu32 "\",release=\"%s\",commit=\"%s\"}",
                    r->node.info->options->node, version_release(), build_commit);
     put_gauge(&out->body, "meridian_build_info", labels, "Always 1; the labels identify the node.",

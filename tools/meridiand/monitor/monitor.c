@@ -9,6 +9,7 @@
 #include "sql/session/audit_stream.h"
 #include "sql/sysviews/virtual_imports.h"
 #include "tools/meridiand/monitor/history.h"
+#include "tools/meridiand/monitor/objective_watch.h"
 #include "tools/meridiand/monitor/problems.h"
 #include "tools/meridiand/rounds.h"
 
@@ -22,6 +23,7 @@ struct monitor {
     struct monitor_options o;
     struct history *history;
     struct problems *problems;
+    struct objective_watch *objectives;
     struct rounds rounds;
     bool stopping; /* atomic */
 
@@ -40,7 +42,8 @@ struct monitor *monitor_new(const struct monitor_options *options)
 
     m->o = *options;
     m->history = history_new(metrics, options->info->options->node);
-    m->problems = problems_new(options->info->options->node);
+    m->problems = problems_new(options->info->options->node, sql_objectives(options->db));
+    m->objectives = objective_watch_new(options->info, sql_objectives(options->db), options->log);
     m->worker_advanced_mono = mono_now();
     pthread_mutex_init(&m->mu, NULL);
     readings_publish(&(struct readings){0}, metrics);
@@ -59,6 +62,7 @@ void monitor_free(struct monitor *m)
         return;
     job_watch_fini(&m->jobs);
     problems_free(m->problems);
+    objective_watch_free(m->objectives);
     history_free(m->history);
     pthread_mutex_destroy(&m->mu);
     free(m);
@@ -129,7 +133,9 @@ static int64_t run_round(void *arg)
 
 enum status monitor_start(struct monitor *m, struct err *err)
 {
-    return rounds_start(&m->rounds, "mrd-monitor", run_round, m, err);
+    enum status st = objective_watch_start(m->objectives, err);
+
+    return st != ST_OK ? st : rounds_start(&m->rounds, "mrd-monitor", run_round, m, err);
 }
 
 void monitor_stop(struct monitor *m)
@@ -138,6 +144,7 @@ void monitor_stop(struct monitor *m)
         return;
     __atomic_store_n(&m->stopping, true, __ATOMIC_RELAXED);
     rounds_stop(&m->rounds);
+    objective_watch_stop(m->objectives);
 }
 
 /* Reports */
@@ -191,6 +198,8 @@ bool monitor_answer(struct monitor *m, struct bytes question, struct buf *out)
     if (r.bad || kind >= N_REPORT_KINDS)
         return true; /* an empty answer: this release has no such report */
     own_rows(m, (enum report_kind)kind, since_us, &rows);
+    if (kind == REPORT_PROBLEMS)
+        problems_remove_objectives(&rows);
     text_rows_encode(&rows, out);
     text_rows_fini(&rows);
     return true;

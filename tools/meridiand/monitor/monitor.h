@@ -26,6 +26,7 @@ struct monitor_options { /* all borrowed */
     struct sql_database *db;
     struct backups *backups;
     struct events *events;
+    struct logger *log;
 };
 
 struct monitor *monitor_new(const struct monitor_options *options);

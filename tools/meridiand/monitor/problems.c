@@ -9,6 +9,7 @@
 #include "base/metrics_view.h"
 #include "placement/health.h"
 #include "sql/services/monitoring.h"
+#include "sql/services/objectives/objectives.h"
 #include "tools/meridiand/cert_watch.h"
 
 enum {
@@ -304,6 +305,15 @@ static const struct rule node_down = {
     "MeridianNodeDown", "critical", NULL,
     "Check its process, log and network. Restart it with its own data, or replace it."};
 
+/* Each objective has at most one of these problems, by its state. */
+static const struct rule objective_rules[BUDGET_STATES] = {
+    [BUDGET_FAST_BURN] = {"MeridianObjectiveFastBurn", "critical", NULL,
+                          "Fix the other problems first, then look at SHOW STATEMENTS."},
+    [BUDGET_MISSED] = {"MeridianObjectiveMissed", "warning", NULL,
+                       "Postpone risky changes, and remove the causes of the bad statements."},
+    [BUDGET_SLOW_BURN] = {"MeridianObjectiveSlowBurn", "warning", NULL,
+                          "Find the slow or failing statements in SHOW STATEMENTS."}};
+
 struct finding {
     char *summary; /* owned; NULL if the rule finds no problem */
     int64_t since_us;
@@ -311,15 +321,17 @@ struct finding {
 
 struct problems {
     node_id node;
+    struct objectives *objectives;
     pthread_mutex_t mu; /* a leaf; guards the findings */
     struct finding found[N_RULES];
 };
 
-struct problems *problems_new(node_id node)
+struct problems *problems_new(node_id node, struct objectives *objectives)
 {
     struct problems *p = xcalloc(1, sizeof *p);
 
     p->node = node;
+    p->objectives = objectives;
     pthread_mutex_init(&p->mu, NULL);
     return p;
 }
@@ -360,6 +372,43 @@ static void put_row(const struct rule *rule, node_id node, const struct finding 
     text_rows_put_text(out, rule->action);
 }
 
+static void put_objective_row(const struct objective_status *o, node_id node, struct text_rows *out)
+{
+    static const struct {
+        const char *verdict, *period;
+        enum budget_window window;
+    } words[BUDGET_STATES] = {
+        [BUDGET_FAST_BURN] = {"burns its error budget fast", "30 minutes", WINDOW_30M},
+        [BUDGET_MISSED] = {"is missed", "30 days", WINDOW_30D},
+        [BUDGET_SLOW_BURN] = {"burns its error budget", "3 days", WINDOW_3D}};
+    struct tally tally = o->windows[words[o->state].window];
+    struct buf text = {0};
+
+    objective_put_subject(&o->spec, &text);
+    buf_printf(&text, "%s: %" PRIu64 " of %" PRIu64 " statements in the last %s ",
+               words[o->state].verdict, tally.bad, tally.good + tally.bad, words[o->state].period);
+    if (o->spec.threshold_ns == 0)
+        buf_printf(&text, "failed");
+    else
+        buf_printf(&text, "took over %.10g ms", (double)o->spec.threshold_ns / NS_PER_MS);
+    buf_printf(&text, ", and it allows %g%%.", o->spec.allowed_ppm / 1e4);
+    buf_put_u8(&text, '\0');
+    put_row(&objective_rules[o->state], node,
+            &(struct finding){(char *)text.ptr, o->since_ms * (NS_PER_MS / NS_PER_US)}, out);
+    buf_fini(&text);
+}
+
+static void put_objective_rows(struct problems *p, struct text_rows *out)
+{
+    struct objective_report report;
+
+    objectives_report(p->objectives, NULL, &report);
+    for (size_t i = 0; i < report.n; i++)
+        if (report.items[i].state != BUDGET_OK)
+            put_objective_row(&report.items[i], p->node, out);
+    ARRAY_FINI(&report);
+}
+
 void problems_rows(struct problems *p, struct text_rows *out)
 {
     pthread_mutex_lock(&p->mu);
@@ -367,6 +416,14 @@ void problems_rows(struct problems *p, struct text_rows *out)
         if (p->found[i].summary != NULL)
             put_row(&rules[i], p->node, &p->found[i], out);
     pthread_mutex_unlock(&p->mu);
+    put_objective_rows(p, out);
+}
+
+void problems_remove_objectives(struct text_rows *io)
+{
+    while (io->n > 0 && bytes_starts(bytes_str(io->items[io->n - io->width + COLUMN_ALERT]),
+                                     bytes_str(OBJECTIVE_ALERT_PREFIX)))
+        io->n -= io->width;
 }
 
 void problems_add_silent_node(node_id node, struct text_rows *out)
