@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/reason.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 
 /* A shorter statement_timeout can expire in a healthy cluster. */
@@ -72,11 +73,13 @@ static void count_failure(struct session *s, int64_t duration_ns, int64_t waited
     objective_meter_count(&s->stats.objectives.meter, outcome, duration_ns);
 }
 
-static enum objective_coverage coverage_of(const struct session_stats *t)
+static enum objective_coverage coverage_of(struct session *s)
 {
-    const struct stmt *stmt = t->stmt;
+    const struct stmt *stmt = s->stats.stmt;
 
-    if (t->is_resumed) /* the first part of its rows has counted */
+    if (s->running != NULL && session_cache_is_message(s, s->running->prepared))
+        return COVERS_NOTHING;
+    if (s->stats.is_resumed) /* the first part of its rows has counted */
         return COVERS_FAULTS;
     if (stmt->kind == STMT_TXN)
         return stmt->txn->txn == TXN_COMMIT ? COVERS_BOTH : COVERS_FAULTS;
@@ -103,9 +106,9 @@ void session_objectives_end(struct session *s, int64_t duration_ns, enum status 
                             const struct err *err)
 {
     if (session_leaves(s))
-        s->stats.objectives.in_flight = coverage_of(&s->stats);
+        s->stats.objectives.in_flight = coverage_of(s);
     else
-        count(s, coverage_of(&s->stats), duration_ns, st, err);
+        count(s, coverage_of(s), duration_ns, st, err);
 }
 
 void session_objectives_settle(struct session *s, int64_t duration_ns, enum status st,

@@ -2,12 +2,14 @@
  * The counts of the whole cluster: their collection, their exchange and their saved form.
  *
  * The exchange is anti-entropy with version vectors. A question lists the version of each series
- * that the node has, and an answer holds the newer buckets of all series, whichever node they
- * belong to. So a node also gets the counts of a node that is gone, and its own after a crash.
+ * that the node has. An answer holds the newer buckets of the answering node's series, and of the
+ * asking node's, which may have crashed. One node in turn, the relay, answers for all series. So
+ * the counts of a node that is gone spread too, without every answer repeating all others.
  *
  *   key       u32 id, varint threshold
  *   series    key, u32 node, buckets (error_budget.c)
- *   question  u8 QUESTION_OBJECTIVES; for each objective: key, varint n, n * (u32 node, version)
+ *   question  u8 QUESTION_OBJECTIVES, u32 asking node, u32 relay,
+ *             for each objective: key, varint n, n * (u32 node, varint version)
  *   answer    u8 QUESTION_OBJECTIVES, any number of series
  *   saved     u8 OBJECTIVES_FORMAT, varint n, n specs, any number of series
  */
@@ -19,7 +21,8 @@
 enum {
     QUESTION_OBJECTIVES = 79, /* an earlier release answers with nothing */
     OBJECTIVES_FORMAT = 1,
-    ANSWER_BYTES = 256 * 1024, /* an answer ends after so much, and the next round continues */
+    ANSWER_WAIT_MS = 1000,
+    ANSWER_BYTES = 1024 * 1024, /* an answer ends after so much, and the next round continues */
     SAVED_COPIES_BYTES = 8 * 1024 * 1024, /* the state omits further series of other nodes */
     SERIES_MAX = 2 * CLUSTER_SIZE_MAX     /* of an objective, with those of former nodes */
 };
@@ -57,13 +60,13 @@ static void judge(struct objective *one, int64_t now_ms)
     status->state = state;
 }
 
-void objectives_collect(struct objectives *o, node_id self, int64_t now_ms)
+void objectives_collect(struct objectives *o, int64_t now_ms)
 {
     pthread_mutex_lock(&o->mu);
     for (size_t i = 0; i < o->n; i++) {
         struct objective *one = o->items[i];
         struct tally more = {atomic_exchange(&one->good, 0), atomic_exchange(&one->bad, 0)};
-        struct series *own = more.good + more.bad > 0 ? series_of(one, self) : NULL;
+        struct series *own = more.good + more.bad > 0 ? series_of(one, o->self) : NULL;
 
         if (own != NULL) {
             series_add(own, now_ms, more);
@@ -116,9 +119,11 @@ static void merge_series_locked(struct objectives *o, struct rd *rd)
 
 /* The exchange */
 
-static void put_question_locked(const struct objectives *o, struct buf *out)
+static void put_question_locked(const struct objectives *o, node_id relay, struct buf *out)
 {
     buf_put_u8(out, QUESTION_OBJECTIVES);
+    buf_put_u32(out, o->self);
+    buf_put_u32(out, relay);
     for (size_t i = 0; i < o->n; i++) {
         const struct objective *one = o->items[i];
 
@@ -131,8 +136,8 @@ static void put_question_locked(const struct objectives *o, struct buf *out)
     }
 }
 
-static void answer_objective_locked(const struct objectives *o, struct rd *question,
-                                    struct buf *out)
+static void answer_objective_locked(const struct objectives *o, node_id asker, node_id relay,
+                                    struct rd *question, struct buf *out)
 {
     const struct objective *one = read_key_locked(o, question);
     size_t n_series = one != NULL ? one->n : 0;
@@ -146,21 +151,28 @@ static void answer_objective_locked(const struct objectives *o, struct rd *quest
             if (one->items[i].node == node)
                 known[i] = version;
     }
-    for (size_t i = 0; i < n_series && !question->bad; i++)
-        if (one->items[i].series.version > known[i])
-            put_series(one, &one->items[i], known[i], out);
+    for (size_t i = 0; i < n_series && !question->bad; i++) {
+        const struct node_series *s = &one->items[i];
+
+        if (s->series.version > known[i] &&
+            (s->node == o->self || s->node == asker || relay == o->self))
+            put_series(one, s, known[i], out);
+    }
 }
 
 bool objectives_serve(struct objectives *o, struct bytes question, struct buf *out)
 {
     struct rd rd = rd_of(question);
+    node_id asker, relay;
 
     if (rd_u8(&rd) != QUESTION_OBJECTIVES)
         return false;
+    asker = rd_u32(&rd);
+    relay = rd_u32(&rd);
     buf_put_u8(out, QUESTION_OBJECTIVES);
     pthread_mutex_lock(&o->mu);
     while (!rd.bad && rd_left(&rd) > 0 && out->len < ANSWER_BYTES)
-        answer_objective_locked(o, &rd, out);
+        answer_objective_locked(o, asker, relay, &rd, out);
     pthread_mutex_unlock(&o->mu);
     return true;
 }
@@ -191,16 +203,17 @@ void objectives_exchange(struct objectives *o)
     const struct activity_peers *peers = o->peers;
     struct exchange x = {.objectives = o};
     node_id nodes[RPC_PEERS_MAX];
+    size_t n = peers != NULL ? peers->nodes(peers->arg, nodes, RPC_PEERS_MAX) : 0;
     struct buf question = {0};
 
     objectives_refresh(o);
     pthread_mutex_lock(&o->mu);
-    if (peers != NULL && o->n > 0)
-        put_question_locked(o, &question);
+    if (n > 0 && o->n > 0)
+        put_question_locked(o, nodes[o->n_exchanges++ % n], &question);
     pthread_mutex_unlock(&o->mu);
-    if (question.len > 0)
-        peers->ask(peers->arg, nodes, peers->nodes(peers->arg, nodes, RPC_PEERS_MAX),
-                   buf_bytes(&question), ACTIVITY_WAIT_MS * (int64_t)NS_PER_MS, take_answer, &x);
+    if (n > 0 && question.len > 0)
+        peers->ask(peers->arg, nodes, n, buf_bytes(&question), ANSWER_WAIT_MS * (int64_t)NS_PER_MS,
+                   take_answer, &x);
     buf_fini(&question);
     pthread_mutex_lock(&o->mu);
     memcpy(o->silent, x.silent, sizeof o->silent);
@@ -235,7 +248,7 @@ static void read_spec(struct rd *rd, struct objective_spec *out)
         memcpy(out->name, name.ptr, name.len);
 }
 
-static void put_state_locked(const struct objectives *o, node_id self, struct buf *out)
+static void put_state_locked(const struct objectives *o, struct buf *out)
 {
     buf_put_u8(out, OBJECTIVES_FORMAT);
     buf_put_varint(out, o->n);
@@ -245,12 +258,12 @@ static void put_state_locked(const struct objectives *o, node_id self, struct bu
         const struct objective *one = o->items[i];
 
         for (size_t k = 0; k < one->n; k++)
-            if (one->items[k].node == self || out->len < SAVED_COPIES_BYTES)
+            if (one->items[k].node == o->self || out->len < SAVED_COPIES_BYTES)
                 put_series(one, &one->items[k], 0, out);
     }
 }
 
-bool objectives_save(struct objectives *o, node_id self, uint64_t *io_revision, struct buf *out)
+bool objectives_save(struct objectives *o, uint64_t *io_revision, struct buf *out)
 {
     bool has_changed;
 
@@ -258,16 +271,20 @@ bool objectives_save(struct objectives *o, node_id self, uint64_t *io_revision, 
     has_changed = o->revision != *io_revision;
     *io_revision = o->revision;
     if (has_changed)
-        put_state_locked(o, self, out);
+        put_state_locked(o, out);
     pthread_mutex_unlock(&o->mu);
     return has_changed;
 }
 
-bool objectives_load(struct objectives *o, struct bytes saved, int64_t now_ms)
+bool objectives_start(struct objectives *o, node_id self, struct bytes saved, int64_t now_ms)
 {
     struct objective_specs specs = {0};
-    struct rd rd = rd_of(saved);
+    struct rd rd;
 
+    o->self = self;
+    if (saved.len == 0)
+        return true;
+    rd = rd_of(saved);
     if (rd_u8(&rd) != OBJECTIVES_FORMAT)
         return false;
     for (uint64_t n = rd_varint(&rd); n > 0 && !rd.bad; n--)

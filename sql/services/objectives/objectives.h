@@ -26,17 +26,17 @@ void objectives_follow(struct objectives *o, const struct catalog *seen);
 /* Answers another node. Returns false if the question is of another kind. */
 bool objectives_serve(struct objectives *o, struct bytes question, struct buf *out);
 
-/* One thread at a time calls the next four. `self` is this node, and now_ms a Unix time. */
+/* One thread at a time calls the next four. now_ms is a Unix time. */
 
-/* Takes the state that objectives_save() has returned, before any other use. Returns false, and
- * keeps what it could read, if the state is malformed. */
-bool objectives_load(struct objectives *o, struct bytes saved, int64_t now_ms);
+/* Takes this node's id and its state of objectives_save(), if any, before other threads begin.
+ * Returns false, and keeps what it could read, if the state is malformed. */
+bool objectives_start(struct objectives *o, node_id self, struct bytes saved, int64_t now_ms);
 /* Follows the catalog, and fetches the counts that other nodes have. It may wait for those. */
 void objectives_exchange(struct objectives *o);
 /* Adds what this node's sessions have counted, and judges each objective. */
-void objectives_collect(struct objectives *o, node_id self, int64_t now_ms);
+void objectives_collect(struct objectives *o, int64_t now_ms);
 /* Returns false, and encodes nothing, if the state is still that of *io_revision. Start with 0. */
-bool objectives_save(struct objectives *o, node_id self, uint64_t *io_revision, struct buf *out);
+bool objectives_save(struct objectives *o, uint64_t *io_revision, struct buf *out);
 
 struct objective_status {
     struct objective_spec spec;

@@ -27,11 +27,13 @@ struct objective {
 struct objectives {
     struct catalog_cache *cache;
     const struct activity_peers *peers;
+    node_id self;
     _Atomic uint64_t generation; /* changed under the lock */
     _Atomic tstamp catalog_from; /* likewise */
     pthread_mutex_t mu;          /* guards what follows */
     ARRAY_OF(struct objective *)
     uint64_t revision; /* counts the changes of what is saved */
+    size_t n_exchanges;
     node_id silent[RPC_PEERS_MAX];
     size_t n_silent;
 };

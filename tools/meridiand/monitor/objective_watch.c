@@ -37,7 +37,8 @@ static void load(struct objective_watch *w)
     struct err err;
     enum status st = node_note_read(store_engine(w->info->store), NOTE_OBJECTIVES, &saved, &err);
 
-    if (st == ST_OK && !objectives_load(w->objectives, buf_bytes(&saved), wall_clock_ms()))
+    if (!objectives_start(w->objectives, w->info->options->node, buf_bytes(&saved),
+                          wall_clock_ms()))
         st = err_set(&err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                      "the saved counts of objectives are malformed");
     if (st != ST_OK && st != ST_NOTFOUND)
@@ -54,8 +55,7 @@ static void save(struct objective_watch *w)
     enum status st;
 
     /* The space that is left on a full disk is for the log. */
-    if (store_read_only(store) ||
-        !objectives_save(w->objectives, w->info->options->node, &revision, &state))
+    if (store_read_only(store) || !objectives_save(w->objectives, &revision, &state))
         return;
     st = node_note_write(store_engine(store), NOTE_OBJECTIVES, buf_bytes(&state), &err);
     if (st == ST_OK)
@@ -88,7 +88,7 @@ static int64_t run_round(void *arg)
     struct objective_watch *w = arg;
 
     objectives_exchange(w->objectives);
-    objectives_collect(w->objectives, w->info->options->node, wall_clock_ms());
+    objectives_collect(w->objectives, wall_clock_ms());
     publish(w);
     if (mono_now() >= w->save_after_mono)
         save(w);
@@ -125,7 +125,7 @@ void objective_watch_stop(struct objective_watch *w)
 
 void objective_watch_free(struct objective_watch *w)
 {
-    objectives_collect(w->objectives, w->info->options->node, wall_clock_ms());
+    objectives_collect(w->objectives, wall_clock_ms());
     save(w);
     free(w);
 }
