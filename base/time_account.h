@@ -34,12 +34,15 @@ static inline void time_account_add(enum time_kind kind, int64_t ns)
     thread_time.total_ns += ns;
 }
 
-/* Spans can nest: time that was accounted inside a span is not added again at its end. */
+/* Spans can nest: time that was accounted inside a span is not added again at its end.
+ * A span is also added to the trace of the thread's statement (base/trace_recorder.h). */
 struct time_span {
     int64_t start_mono, accounted_ns;
 };
 struct time_span time_span_begin(void);
 void time_span_end(struct time_span span, enum time_kind kind);
+/* Ends a span of TIME_LOCK in which that session had the lock; 0: it is not known which. */
+void time_span_end_lock_wait(struct time_span span, uint32_t holder_session);
 
 /* Adds to *io what the thread has accounted since `before` was copied from thread_time. */
 void time_account_since(const struct time_account *before, struct time_account *io);

@@ -79,7 +79,7 @@ enum status http_client_new(struct http_client **out, struct err *err)
         const char *reason = dlerror();
 
         (void)err_set(err, ST_REJECT, SQLSTATE_CONFIG_FILE_ERROR,
-                      "S3 and JWKS addresses require libcurl, which cannot be loaded: %s",
+                      "S3, JWKS and OTLP addresses require libcurl, which cannot be loaded: %s",
                       reason != NULL ? reason : "its initialization failed");
         return err_hint(err, "Install the package libcurl4.");
     }
@@ -168,6 +168,17 @@ static struct curl_slist *add_header(const struct libcurl *curl, struct curl_sli
     return headers;
 }
 
+static struct curl_slist *copy_headers(const struct libcurl *curl, const char *const *lines)
+{
+    struct curl_slist *headers = NULL;
+
+    for (; lines != NULL && *lines != NULL; lines++) {
+        headers = curl->append(headers, *lines);
+        ASSERT(headers != NULL); /* out of memory */
+    }
+    return headers;
+}
+
 static struct curl_slist *make_headers(const struct libcurl *curl, const struct http_request *rq)
 {
     char digits[2 * SHA2_256 + 1];
@@ -175,7 +186,7 @@ static struct curl_slist *make_headers(const struct libcurl *curl, const struct 
     struct curl_slist *headers;
 
     if (rq->credentials == NULL)
-        return NULL;
+        return copy_headers(curl, rq->headers);
     /* S3 checks the body against this header, which libcurl 7.88 does not add. */
     sha2(SHA2_256, rq->body.len > 0 ? rq->body : bytes_str(""), hash);
     headers = add_header(curl, NULL, "x-amz-content-sha256",
@@ -226,7 +237,7 @@ static void set_transfer(const struct libcurl *curl, CURL *h, struct transfer *t
     (void)curl->set(h, CURLOPT_NOPROGRESS, 0L);
     (void)curl->set(h, CURLOPT_TIMEOUT_MS, rq->total_ms);
     (void)curl->set(h, CURLOPT_RANGE, rq->range);
-    if (strcmp(rq->method, "PUT") == 0) {
+    if (strcmp(rq->method, "PUT") == 0 || strcmp(rq->method, "POST") == 0) {
         (void)curl->set(h, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)rq->body.len);
         (void)curl->set(h, CURLOPT_POSTFIELDS, rq->body.len > 0 ? (const char *)rq->body.ptr : "");
     }

@@ -3,7 +3,7 @@
  *
  * A request goes to its URL and nowhere else: proxies of the environment, redirects and .netrc are
  * ignored. libcurl is loaded when the first client is made, because it brings some thirty other
- * libraries that a node should neither need nor load without an S3 destination or a JWKS address.
+ * libraries that a node should neither need nor load without an S3, JWKS or OTLP address.
  *
  * Thread: any thread may send; each request uses its own connection, which is kept for the next.
  */
@@ -22,12 +22,13 @@ enum status http_client_new(struct http_client **out, struct err *err) MRD_CHECK
 void http_client_free(struct http_client *client);
 
 struct http_request {
-    const char *method; /* GET, HEAD, PUT or DELETE */
+    const char *method; /* GET, HEAD, PUT, POST or DELETE */
     /* Signed as it is: the query must be sorted and percent-encoded, each name with its "=". */
     const char *url;
-    const char *range;    /* "FIRST-LAST", or NULL */
-    struct bytes body;    /* of a PUT */
-    const char *body_md5; /* for Content-MD5, or NULL */
+    const char *range;          /* "FIRST-LAST", or NULL */
+    struct bytes body;          /* of a PUT or POST */
+    const char *body_md5;       /* for Content-MD5, or NULL */
+    const char *const *headers; /* "Name: value" up to a NULL, if it is not signed; or NULL */
     size_t response_max;
     const struct s3_credentials *credentials; /* NULL: the request is not signed */
     const char *signing_region;

@@ -16,6 +16,7 @@
 #include "sql/recovery/session_backup.h"
 #include "sql/recovery/table_restore.h"
 #include "sql/services/activity/statement_cluster.h"
+#include "sql/services/activity/trace_store.h"
 #include "sql/services/activity/usage_cluster.h"
 #include "sql/services/expiry.h"
 #include "sql/services/locks/advisory.h"
@@ -110,6 +111,11 @@ struct cluster_restore *sql_database_restore(struct sql_database *db)
     return db->restore;
 }
 
+struct trace_store *sql_database_traces(struct sql_database *db)
+{
+    return activities_traces(db->activities);
+}
+
 void sql_database_release_sequences(struct sql_database *db)
 {
     sequence_blocks_release(db->sequences);
@@ -143,6 +149,7 @@ void sql_database_answer(struct sql_database *db, struct bytes question, struct 
     if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
         !objectives_serve(db->objectives, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out) &&
+        !trace_store_serve(sql_database_traces(db), question, out) &&
         !usage_cluster_serve(db->usage, question, out) && !outdated_indexes_serve(question, out))
         activities_answer(db->activities, question, out);
 }

@@ -7,6 +7,7 @@
 #include "sql/session/session.h"
 
 struct cluster_restore; /* sql/recovery/cluster_restore/cluster_restore.h */
+struct trace_store;     /* sql/services/activity/trace_store.h */
 struct wanted_source;   /* placement/core/wanted.h */
 
 enum status sql_database_open(const struct sql_database_options *opts, struct sql_database **out,
@@ -38,6 +39,7 @@ void sql_database_stop_watches(struct sql_database *db);
 struct wanted_source sql_database_wanted(struct sql_database *db);
 /* Valid until the database is closed. NULL without sql_database_options.restore. */
 struct cluster_restore *sql_database_restore(struct sql_database *db);
+struct trace_store *sql_database_traces(struct sql_database *db);
 void sql_database_close(struct sql_database *db);
 /* A question that came through another node's `peers`. Any thread. */
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out);

@@ -470,6 +470,9 @@ static enum status run_all(struct session *s, const struct stmt_list *list,
             s->has_committed_part = true;
         tag[0] = 0;
         s->last = i + 1 == list->n;
+        session_trace_read_comments(&s->stats.trace, s->text, list->items[0]->begin,
+                                    list->items[list->n - 1]->begin +
+                                        list->items[list->n - 1]->len);
         session_stats_begin(s, list->items[i], s->text, 0);
         st = run_one(s, list->items[i], sink, tag, sizeof tag, err);
         if (st == ST_OK && i + 1 == list->n)

@@ -29,6 +29,7 @@ struct activity_peers;          /* sql/services/activity/activity.h */
 struct sql_copy_both;           /* sql/changes/copy_both.h */
 struct faults;
 struct outbox;
+struct traceparent;     /* sql/session/trace_protocol.h */
 struct topology_source; /* placement/core/topology.h */
 
 /* How whoever alters the cluster waits, and hears of what goes on. */
@@ -198,6 +199,8 @@ enum status session_describe(struct session *s, const char *name, const enum sql
 /* Values are copied. A value's type is the parameter's resolved type (see session_describe). */
 enum status session_bind(struct session *s, const char *portal, const char *statement,
                          const struct datum *params, size_t n_params, struct err *err) MRD_CHECKED;
+/* Makes the next statement part of the client's trace. */
+void session_set_traceparent(struct session *s, const struct traceparent *parent);
 enum status session_describe_portal(struct session *s, const char *portal,
                                     const struct column_desc **out_cols, size_t *out_n_cols,
                                     struct err *err) MRD_CHECKED;

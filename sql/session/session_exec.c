@@ -608,6 +608,7 @@ void session_back_off(struct session *s, int attempt)
 
     rng_seed(&own, rng_next(&own) ^ (uint64_t)now);
     mono_sleep_until(now + txn_backoff_ns(attempt, rng_next(&own)));
+    session_trace_pause(&s->stats.trace, now);
 }
 
 static enum status deliver_held(struct attempt *a, struct err *err)

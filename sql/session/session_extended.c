@@ -17,6 +17,7 @@ static enum status fail(struct session *s, enum status st, struct err *err)
 {
     st = session_check_timeout(s, st, err);
     if (st != ST_OK) {
+        s->stats.trace.next_parent = (struct traceparent){0};
         session_name_types(s, err);
         session_log_denied(s, err);
         session_statement_failed(s, st);
@@ -439,6 +440,8 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
     if (!p->begun && !p->done)
         TRY(prepared_unshare(s, &p->prepared, err));
     s->stats.is_resumed = p->begun || p->done;
+    session_trace_read_comments(&s->stats.trace, p->prepared->text, p->prepared->stmt->begin,
+                                p->prepared->stmt->begin + p->prepared->stmt->len);
     session_stats_begin(s, p->prepared->stmt, p->prepared->text, p->prepared->planning_ns);
     p->prepared->planning_ns = 0;
     st = run_portal(s, p, max_rows, sink, out_suspended, err);

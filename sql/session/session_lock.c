@@ -199,6 +199,7 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
                                 .never = !wait,
                                 .on_request = show_request,
                                 .on_held = wait ? check_deadlock : NULL,
+                                .holder = &s->locks->shown.holder,
                                 .arg = s};
     enum status st;
 

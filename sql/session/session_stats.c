@@ -36,6 +36,7 @@ void session_stats_open(struct session *s)
     s->env.statements = s->db->statement_stats;
     usage_recorder_open(&s->stats.usage, s->db->usage, s->database);
     s->env.usage = &s->stats.usage;
+    session_trace_open(&s->stats.trace);
 }
 
 void session_stats_close(struct session *s)
@@ -43,6 +44,7 @@ void session_stats_close(struct session *s)
     statement_recorder_fini(&s->stats.recorder);
     usage_recorder_close(&s->stats.usage);
     objective_meter_close(&s->stats.objectives.meter);
+    session_trace_close(&s->stats.trace);
 }
 
 void session_stats_begin(struct session *s, const struct stmt *stmt, const char *source,
@@ -57,6 +59,7 @@ void session_stats_begin(struct session *s, const struct stmt *stmt, const char 
     t->before = thread_time;
     (void)admission_begin(&t->ticket); /* a nested session counts against the outer one */
     t->start_mono = mono_now() - planning_ns;
+    session_trace_begin(s, &t->trace, t->log, t->start_mono, planning_ns);
     if (planning_ns != 0)
         time_account_add(TIME_PLANNING, planning_ns);
     if (t->log->statements != LOG_STATEMENTS_NONE && !t->is_resumed)
@@ -137,6 +140,7 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     int64_t ns = mono_now() - t->start_mono;
 
     admission_end(&t->ticket);
+    session_trace_detach(&t->trace);
     if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
         usage_add(&t->usage, 0, 0, USAGE_DEADLOCKS, 1);
     if (objective_meter_is_on(&t->objectives.meter))
@@ -147,6 +151,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
         end_with_split(s, ns, st, err);
     else
         record(t, ns, NULL, st != ST_OK);
+    if (ns >= t->trace.keep_from_ns && !session_leaves(s))
+        session_trace_keep(s, ns, st == ST_OK ? NULL : err);
 }
 
 void session_stats_retry(struct session *s)
@@ -160,6 +166,7 @@ void session_stats_retry(struct session *s)
     t->slot->counts.retries++;
     pthread_mutex_unlock(&t->recorder.mu);
     t->has_failed = false;
+    t->trace.is_repetition = true;
 }
 
 /* Commits that another thread ends */
@@ -195,6 +202,7 @@ void session_stats_begin_settle(struct session *s)
         ended = t->commit.proposed_mono;
     t->before = thread_time;
     t->start_mono += now - ended;
+    session_trace_attach(&t->trace);
     txn_account_commit(s->db->opts.space, ended - t->commit.proposed_mono);
 }
 
@@ -209,6 +217,9 @@ void session_stats_end_settle(struct session *s, enum status st, const struct er
     if (t->objectives.in_flight != COVERS_NOTHING)
         session_objectives_settle(s, ns, st, err);
     record(t, ns, &t->commit.split, st != ST_OK);
+    session_trace_detach(&t->trace);
+    if (ns >= t->trace.keep_from_ns)
+        session_trace_keep(s, ns, st == ST_OK ? NULL : err);
     if (t->commit.text != NULL && is_slow(t, ns))
         statement_log_slow(s, t->commit.text, ns, &t->commit.split, st == ST_OK ? NULL : err);
     free(t->commit.text);

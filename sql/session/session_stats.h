@@ -10,6 +10,7 @@
 #include "sql/services/activity/statement_stats.h"
 #include "sql/services/activity/usage.h"
 #include "sql/session/session_objectives.h"
+#include "sql/session/session_trace.h"
 #include "txn/txn.h"
 
 struct session;
@@ -18,6 +19,7 @@ struct session_stats {
     struct statement_recorder recorder;
     struct usage_recorder usage;
     struct session_objectives objectives;
+    struct session_trace trace;
     bool in_txn; /* a statement has begun since the last transaction was counted */
     struct admission_ticket ticket; /* attached to the thread while a statement runs */
     const struct log_settings *log; /* sql/settings/settings.h */

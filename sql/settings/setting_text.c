@@ -1,5 +1,6 @@
 #include "sql/settings/setting_text.h"
 
+#include "sql/types/ts_config.h"
 #include "sql/types/utf8.h"
 
 #include <ctype.h>
@@ -40,6 +41,13 @@ const char *setting_parse_bool(const char *v)
             return "off";
     }
     return NULL;
+}
+
+int64_t setting_limit_ns(const char *v)
+{
+    int64_t ms = setting_parse_ms(v);
+
+    return ms < 0 || ms > INT64_MAX / 1000000 ? INT64_MAX : ms * 1000000;
 }
 
 const char *setting_put_ms(int64_t ms, char *room)
@@ -177,4 +185,14 @@ int setting_level_of(const char *name)
 const char *setting_level_name(const char *name)
 {
     return setting_level_of(name) >= 0 ? levels[setting_level_of(name)] : NULL;
+}
+
+const char *setting_put_search_config(const char *v, char *room)
+{
+    uint32_t config = ts_config_named(bytes_str(v));
+
+    if (config == 0)
+        return NULL;
+    (void)snprintf(room, ZONE_NAME_MAX, "pg_catalog.%s", ts_config_name(config));
+    return room;
 }

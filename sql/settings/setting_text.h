@@ -11,6 +11,8 @@
 
 /* Rounds "250", "250ms", "1.5s", "1min" or "2h" to milliseconds. Returns -1 for other text. */
 int64_t setting_parse_ms(const char *v);
+/* The same in nanoseconds. Returns INT64_MAX for "-1", and for what does not fit. */
+int64_t setting_limit_ns(const char *v);
 /* Prints a duration in the largest unit that holds it whole. */
 const char *setting_put_ms(int64_t ms, char *room);
 
@@ -29,6 +31,9 @@ int setting_word_among(const char *word, const char *const *words, int n);
 bool setting_read_date_style(const char *v, struct text_style *io);
 /* Prints `style` as `v` changes it. Returns NULL if `v` is not valid. */
 const char *setting_put_date_style(const char *v, struct text_style style, char *room);
+
+/* Prints the full name of a text search configuration. Returns NULL if there is none. */
+const char *setting_put_search_config(const char *v, char *room);
 
 /* Reads the next name of a list, folded unless it is quoted. Returns false at the end. */
 bool setting_next_schema(const char **at, char *out, size_t size);

@@ -34,6 +34,7 @@ enum setting_kind {
     SET_ROLE,
     SET_TEXT_SEARCH,
     SET_SIMILARITY,
+    SET_FRACTION,
     SET_FIXED
 };
 enum { CUSTOM_MAX = 64, PATH_MAX_SCHEMAS = 64 };
@@ -285,6 +286,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     s->search = func_search_settings(NULL);
     s->isolation = ISOLATION_SERIALIZABLE;
     s->log.min_duration_ns = -1;
+    s->log.trace_min_duration_ns = setting_limit_ns(s->values[find("trace_min_duration")].now);
     s->idle_in_txn_ms =
         setting_parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
     return s;
@@ -361,9 +363,12 @@ const char *settings_get(struct settings *s, const char *name, const char **out_
 
 bool settings_is_restricted(const char *name)
 {
-    static const char *const names[] = {"lc_messages", "log_min_duration_statement",
-                                        "log_statement", "session_replication_role",
-                                        "passwordcheck.min_password_length"};
+    static const char *const names[] = {"lc_messages",
+                                        "log_min_duration_statement",
+                                        "log_statement",
+                                        "session_replication_role",
+                                        "passwordcheck.min_password_length",
+                                        "trace_min_duration"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcasecmp(names[i], name) == 0)
@@ -376,10 +381,10 @@ bool settings_is_restricted(const char *name)
 struct setting_facts settings_describe(const char *name)
 {
     static const char *const types[SET_FIXED + 1] = {
-        [SET_BOOL] = "bool",      [SET_INT] = "integer",        [SET_FLOAT_DIGITS] = "integer",
-        [SET_TIME] = "integer",   [SET_BYTEA] = "enum",         [SET_INTERVALS] = "enum",
-        [SET_LEVEL] = "enum",     [SET_LOG_STATEMENT] = "enum", [SET_ISOLATION] = "enum",
-        [SET_SIMILARITY] = "real"};
+        [SET_BOOL] = "bool",       [SET_INT] = "integer",        [SET_FLOAT_DIGITS] = "integer",
+        [SET_TIME] = "integer",    [SET_BYTEA] = "enum",         [SET_INTERVALS] = "enum",
+        [SET_LEVEL] = "enum",      [SET_LOG_STATEMENT] = "enum", [SET_ISOLATION] = "enum",
+        [SET_SIMILARITY] = "real", [SET_FRACTION] = "real"};
     const struct setting_def *d = find(name) >= 0 ? &defs[find(name)] : NULL;
     struct setting_facts facts = {"string", NULL,
                                   settings_is_restricted(name) ? "superuser" : "user", ""};
@@ -439,16 +444,6 @@ const struct log_settings *settings_log(const struct settings *s)
     return &s->log;
 }
 
-static const char *put_search_config(const char *v, char *room)
-{
-    uint32_t config = ts_config_named(bytes_str(v));
-
-    if (config == 0)
-        return NULL;
-    (void)snprintf(room, ZONE_NAME_MAX, "pg_catalog.%s", ts_config_name(config));
-    return room;
-}
-
 /* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
 static const char *normalise(const struct setting_def *d, const char *v,
                              const struct text_style *style, char *room)
@@ -490,8 +485,9 @@ static const char *normalise(const struct setting_def *d, const char *v,
     case SET_LOG_STATEMENT:
         return log_class_of(v) >= 0 ? log_classes[log_class_of(v)] : NULL;
     case SET_TEXT_SEARCH:
-        return put_search_config(v, room);
+        return setting_put_search_config(v, room);
     case SET_SIMILARITY:
+    case SET_FRACTION:
         return setting_is_fraction(v) ? v : NULL;
     case SET_PATH:
     case SET_STRING:
@@ -563,6 +559,10 @@ static void refresh(struct settings *s, int i)
         s->log.statements = (enum log_statements)log_class_of(s->values[i].now);
     } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
         s->log.min_duration_ns = setting_parse_ms(s->values[i].now) * 1000000;
+    } else if (strcmp(defs[i].name, "trace_min_duration") == 0) {
+        s->log.trace_min_duration_ns = setting_limit_ns(s->values[i].now);
+    } else if (strcmp(defs[i].name, "trace_sample_rate") == 0) {
+        s->log.trace_sample_rate = strtod(s->values[i].now, NULL);
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
         s->lock_timeout_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "transaction_age") == 0) {

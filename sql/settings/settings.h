@@ -119,6 +119,8 @@ enum log_statements {
 struct log_settings {
     enum log_statements statements; /* log_statement */
     int64_t min_duration_ns;        /* log_min_duration_statement; negative: off */
+    int64_t trace_min_duration_ns;  /* INT64_MAX: off */
+    double trace_sample_rate;
 };
 /* Returns the same object for the life of the settings. */
 const struct log_settings *settings_log(const struct settings *s);

@@ -11,6 +11,7 @@
 #include "sql/sysviews/virtual_quotas.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "sql/sysviews/virtual_streams.h"
+#include "sql/sysviews/virtual_traces.h"
 
 static const struct virtual_column fact_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_TEXT}};
 static const struct virtual_column metrics_columns[] = {{"name", TYPE_TEXT}, {"value", TYPE_INT8}};
@@ -104,6 +105,8 @@ static const struct status_table tables[] = {
     {VIEW("locks", virtual_locks_columns, virtual_fill_locks), .show = "locks",
      .flags = STATUS_LAST_CATALOG},
     {&virtual_statements_view, .show = "statements", .flags = STATUS_LAST_CATALOG},
+    {&virtual_traces_view, .show = "traces", .flags = STATUS_LAST_CATALOG},
+    {&virtual_spans_view, .show = "spans", .flags = STATUS_LAST_CATALOG},
     {&virtual_quotas_view, .show = "quotas"},
     {&virtual_objectives_view, .show = "objectives",
      .flags = STATUS_NO_CATALOG | STATUS_LAST_ROLES},

@@ -41,6 +41,7 @@ struct command {
     slot_no slot;         /* the group's */
     /* The group's, from done(ST_OK) on: a majority of clocks says that this has passed. */
     tstamp passed;
+    int64_t commit_wait_ns; /* likewise: how long it was chosen before that */
 };
 
 /* Queues a command. Proposers serialise themselves: ts rises with each call. Never blocks. On anything but

@@ -177,7 +177,8 @@ static void finish(struct group *g, struct command *c, int64_t mono)
     bool applied = tablet_applied(g->tablet) >= c->slot;
 
     metric_add(g->store->m.commands_done, 1);
-    hist_add(g->store->m.commit_wait_ns, c->slot == g->wait_slot ? mono - g->wait_mono : 0);
+    c->commit_wait_ns = c->slot == g->wait_slot ? mono - g->wait_mono : 0;
+    hist_add(g->store->m.commit_wait_ns, c->commit_wait_ns);
     if (c->applied == NULL) {
         c->done(c, ST_OK);
         return;

@@ -4,7 +4,7 @@ find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 include(GNUInstallDirs)
 
 add_library(meridian_objects OBJECT
-  compat.c connect.c copy.c nearest.c rows.c session_state.c stmt.c transaction.c value.c)
+  compat.c connect.c copy.c nearest.c rows.c session_state.c stmt.c trace.c transaction.c value.c)
 target_sources(meridian_objects PRIVATE
   host_order.c lost_answer.c notification.c watch.c watch_link.c watch_message.c watch_sql.c)
 target_sources(meridian_objects PRIVATE

@@ -25,7 +25,7 @@ enum {
     OID_NUMERIC = 1700
 };
 
-enum { REPLAYED_MAX = 64 };
+enum { REPLAYED_MAX = 64, TRACE_TEXT_SIZE = 72 };
 
 /* What the session has beyond the parameters of its connection. */
 struct session_state {
@@ -88,6 +88,8 @@ struct mrd_conn {
     int64_t settled_ns;   /* timestamp of the last commit that had to be asked for; 0 none */
     uint64_t settled_in;  /* the generation that asked */
     uint64_t chance;      /* state of the generator for pauses */
+    /* "traceparent=VALUE" from mrd_trace(); or empty. */
+    char trace[TRACE_TEXT_SIZE];
     void (*notice)(void *arg, const struct mrd_error *notice);
     void *notice_arg;
     PGnotify *notified; /* owned, or NULL: `notification` points into it */
@@ -122,7 +124,7 @@ static inline int64_t monotonic_ms(void)
     return monotonic_ns() / 1000000;
 }
 
-/* Parameters as libpq takes them: arrays of n in one block. */
+/* Parameters as libpq takes them: arrays in one block, with room for a traceparent after n. */
 struct params {
     size_t n;
     const char **value;
@@ -132,6 +134,12 @@ struct params {
 MRD_HIDDEN enum mrd_status params_init(struct params *p, struct mrd_conn *c,
                                        const struct mrd_value *values, size_t n);
 MRD_HIDDEN void params_fini(struct params *p);
+
+/* trace.c: PQsendQuery(), PQsendQueryParams() and PQsendQueryPrepared() with the trace context. */
+MRD_HIDDEN int trace_send_query(struct mrd_conn *c, const char *sql);
+MRD_HIDDEN int trace_send_params(struct mrd_conn *c, const char *sql, const Oid *types,
+                                 const struct params *p);
+MRD_HIDDEN int trace_send_prepared(struct mrd_conn *c, const char *name, const struct params *p);
 
 /* nearest.c: the nodes of a connection string that names several, those first that answer first, for free(). NULL: there is nothing to choose. */
 MRD_HIDDEN void nearest_first(const char *where, char **out_hosts, char **out_ports);

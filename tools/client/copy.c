@@ -54,7 +54,7 @@ static enum mrd_status copy_once(struct mrd_conn *c, const char *sql, const stru
     if (st != MRD_OK)
         return st;
     session_state_sending(c, sql);
-    if (PQsendQuery(c->pg, sql) != 1)
+    if (trace_send_query(c, sql) != 1)
         return conn_failed(c, NULL);
     res = PQgetResult(c->pg);
     *out_began = PQresultStatus(res) != PGRES_FATAL_ERROR;

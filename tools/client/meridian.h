@@ -225,6 +225,13 @@ enum mrd_status mrd_commit_token(struct mrd_conn *c, char out[MRD_TOKEN_SIZE]);
  * are strong again. MRD_MISUSE: that is no token. */
 enum mrd_status mrd_read_after(struct mrd_conn *c, const char *token);
 
+/* ---- tracing ---- */
+
+/* Makes the connection's statements from now on part of the application's trace, at no extra round
+ * trip. `traceparent` is the W3C header of that name, and is copied. NULL ends that, and so do
+ * mrd_pool_release() and a text that is no traceparent, which returns MRD_MISUSE. */
+enum mrd_status mrd_trace(struct mrd_conn *c, const char *traceparent);
+
 /* ---- pipelines ---- */
 
 /* Sends a statement without waiting for earlier ones. The server runs them in order, each as if it

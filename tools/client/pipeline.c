@@ -34,10 +34,9 @@ static void flush(struct mrd_conn *c)
 static bool put_messages(struct mrd_stmt *s, const struct params *p, struct pipeline_entry *e)
 {
     PGconn *pg = s->conn->pg;
-    int n = (int)p->n;
 
     if (s->preparing != NULL)
-        return PQsendQueryParams(pg, s->sql, n, NULL, p->value, p->length, p->format, 0) == 1;
+        return trace_send_params(s->conn, s->sql, NULL, p) == 1;
     if (s->generation != s->conn->generation) {
         e->awaits_parse = true;
         e->stmt = s;
@@ -45,7 +44,7 @@ static bool put_messages(struct mrd_stmt *s, const struct params *p, struct pipe
         if (PQsendPrepare(pg, s->name, s->sql, 0, NULL) != 1)
             return false;
     }
-    return PQsendQueryPrepared(pg, s->name, n, p->value, p->length, p->format, 0) == 1;
+    return trace_send_prepared(s->conn, s->name, p) == 1;
 }
 
 /* An upper estimate of what put_messages() sends. */
@@ -54,6 +53,7 @@ static size_t request_bytes(const struct mrd_stmt *s, const struct params *p)
     enum { FRAMING = 128, PARAM_FRAMING = 8 };
     size_t bytes = FRAMING + (s->generation != s->conn->generation ? strlen(s->sql) : 0);
 
+    bytes += strlen(s->conn->trace);
     for (size_t i = 0; i < p->n; i++) {
         bytes += PARAM_FRAMING;
         if (p->value[i] != NULL)

@@ -281,6 +281,7 @@ void mrd_pool_release(struct mrd_conn *c)
     c->between_statements(c);
     mrd_on_notice(c, NULL, NULL);
     c->after_ns = c->settled_ns = 0;
+    c->trace[0] = '\0';
     pool_return(c->pooled, pool_conn_verdict(c->pooled));
 }
 

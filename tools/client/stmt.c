@@ -24,7 +24,7 @@ static enum mrd_status send_text(struct mrd_conn *c, const char *sql)
     if (st != MRD_OK)
         return st;
     session_state_sending(c, sql);
-    return sent(c, PQsendQuery(c->pg, sql));
+    return sent(c, trace_send_query(c, sql));
 }
 
 static enum mrd_status send_values(struct mrd_conn *c, const char *sql,
@@ -38,7 +38,7 @@ static enum mrd_status send_values(struct mrd_conn *c, const char *sql,
     if (st != MRD_OK)
         return st;
     session_state_sending(c, sql);
-    st = sent(c, PQsendQueryParams(c->pg, sql, (int)n, p.type, p.value, p.length, p.format, 0));
+    st = sent(c, trace_send_params(c, sql, p.type, &p));
     params_fini(&p);
     return st;
 }
@@ -68,7 +68,7 @@ static enum mrd_status send_stmt(struct mrd_stmt *s, const struct mrd_value *val
     if (st != MRD_OK)
         return st;
     session_state_sending(c, s->sql);
-    st = sent(c, PQsendQueryPrepared(c->pg, s->name, (int)n, p.value, p.length, p.format, 0));
+    st = sent(c, trace_send_prepared(c, s->name, &p));
     params_fini(&p);
     return st;
 }

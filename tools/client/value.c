@@ -82,21 +82,22 @@ enum mrd_status params_init(struct params *p, struct mrd_conn *c, const struct m
                             size_t n)
 {
     size_t each = sizeof *p->value + sizeof *p->length + sizeof *p->format + sizeof *p->type;
+    size_t room = n + (c->trace[0] != '\0');
     char *text, *block;
 
     *p = (struct params){.n = n};
-    if (n == 0)
+    if (room == 0)
         return MRD_OK;
     if (n > VALUES_MAX)
         return conn_misuse(c, "more than 65535 values");
-    block = calloc(n, each + NUMBER_TEXT); /* one block; pointers first, for their alignment */
+    block = calloc(room, each + NUMBER_TEXT); /* one block; pointers first, for their alignment */
     if (block == NULL)
         return conn_misuse(c, "out of memory");
     p->value = (const char **)block;
-    p->length = (int *)(p->value + n);
-    p->format = p->length + n;
-    p->type = (Oid *)(p->format + n);
-    text = (char *)(p->type + n);
+    p->length = (int *)(p->value + room);
+    p->format = p->length + room;
+    p->type = (Oid *)(p->format + room);
+    text = (char *)(p->type + room);
     for (size_t i = 0; i < n; i++)
         encode(&values[i], p, i, text + i * NUMBER_TEXT);
     return MRD_OK;

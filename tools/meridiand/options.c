@@ -429,6 +429,13 @@ static const struct option_def defs[] = {
      "With --tls-cert it serves HTTPS. Any address but loopback requires --tls-cert or --auth "
      "trust.",
      ADDRESS(listen_http)},
+    {"otlp-endpoint", "URL",
+     "Send traces to this OTLP/HTTP receiver, such as http://localhost:4318 (default: none).",
+     TEXT(otlp_endpoint)},
+    {"otlp-headers", "FILE", "HTTP headers for --otlp-endpoint, one \"Name: value\" per line.",
+     TEXT(otlp_headers)},
+    {"otlp-ca", "FILE", "CAs of an HTTPS --otlp-endpoint (default: those of the system).",
+     TEXT(otlp_ca)},
 
     {.help = "Security"},
     {"auth", "MODE",

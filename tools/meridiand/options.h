@@ -37,8 +37,9 @@ struct options {
     char *data;
     char *store_key, *store_key_command; /* at most one; NULL: none */
     char *listen_pg;
-    char *listen_http; /* NULL: no HTTP port */
-    char *socket_dir;  /* NULL: none */
+    char *listen_http;                            /* NULL: no HTTP port */
+    char *otlp_endpoint, *otlp_headers, *otlp_ca; /* NULL: none */
+    char *socket_dir;                             /* NULL: none */
     enum frontend_auth auth;
     char *tls_cert, *tls_key, *tls_ca; /* NULL: none */
     char *tls_crl, *rpc_crl;           /* revocation lists; NULL: none */

@@ -90,12 +90,14 @@ static const char *missing_for_nodes(const struct options *o)
 
 enum options_result options_check(const struct options *o, struct err *err)
 {
-    const char *missing = o->node == 0                                ? "node"
-                          : o->data == NULL                           ? "data"
-                          : o->tls_cert != NULL && o->tls_key == NULL ? "tls-key"
-                          : o->tls_cert == NULL && (o->tls_key != NULL || o->tls_ca != NULL)
-                              ? "tls-cert"
-                              : missing_for_nodes(o);
+    const char *missing =
+        o->node == 0                                                       ? "node"
+        : o->data == NULL                                                  ? "data"
+        : o->tls_cert != NULL && o->tls_key == NULL                        ? "tls-key"
+        : o->tls_cert == NULL && (o->tls_key != NULL || o->tls_ca != NULL) ? "tls-cert"
+        : o->otlp_endpoint == NULL && (o->otlp_headers != NULL || o->otlp_ca != NULL)
+            ? "otlp-endpoint"
+            : missing_for_nodes(o);
 
     if (missing != NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE, "--%s is required",

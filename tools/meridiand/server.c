@@ -44,6 +44,7 @@
 #include "tools/meridiand/commit_file.h"
 #include "tools/meridiand/drill/drill.h"
 #include "tools/meridiand/embedded.h"
+#include "tools/meridiand/hand_over.h"
 #include "tools/meridiand/http/http_server.h"
 #include "tools/meridiand/login_setup.h"
 #include "tools/meridiand/monitor/monitor.h"
@@ -57,6 +58,7 @@
 #include "tools/meridiand/sql_memory.h"
 #include "tools/meridiand/status/cluster_info.h"
 #include "tools/meridiand/status/node_info.h"
+#include "tools/meridiand/tracing/tracing.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/drain.h"
 #include "txn/admin/idle_close.h"
@@ -65,7 +67,7 @@
 #include "txn/jobs/job_pieces.h"
 #include "txn/txn.h"
 
-enum { HAND_OVER_S = 1, HISTORY_ROUND_S = 5 };
+enum { HISTORY_ROUND_S = 5 };
 
 struct server {
     struct logger *log;       /* borrowed */
@@ -113,6 +115,7 @@ struct server {
     struct frontend *frontend;
     struct events *events;
     struct monitor *monitor;
+    struct tracing *tracing;
     struct http_server *http; /* NULL without --listen-http */
     bool store_running;
 };
@@ -135,6 +138,7 @@ static const struct frontend_backend sql_backend = {
     .prepare = session_prepare,
     .describe = session_describe,
     .bind = session_bind,
+    .set_traceparent = session_set_traceparent,
     .describe_portal = session_describe_portal,
     .execute = session_execute,
     .sync = session_sync,
@@ -800,6 +804,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     sv->info.restore = sql_database_restore(sv->db);
     open_monitor(sv);
     TRY(peers_start(sv->peers, answer_peer, sv, err));
+    TRY(tracing_start(opts, sv->db, log, sv->metrics, &sv->tracing, err));
     TRY(open_frontend(sv, opts, log, err));
     sv->info.logins = frontend_logins(sv->frontend);
     TRY(open_http(sv, opts, err));
@@ -865,37 +870,13 @@ enum status server_reload_certificates(struct server *sv, const struct options *
     return ST_OK;
 }
 
-static bool leads_any_among_others(const struct server *sv)
-{
-    for (struct group *g = NULL; (g = store_next_group(sv->store, g)) != NULL;)
-        if (members_can_transfer(g))
-            return true;
-    return false;
-}
-
-/* One that has just started goes on leading, for clients of other nodes, until it can give up its leases. */
-static void hand_over(struct server *sv, int64_t until_mono_ns)
-{
-    int64_t quiet = store_quiet_until(sv->store);
-    int64_t limit;
-    struct members_wait wait = {0};
-    struct err err;
-
-    if (mono_now() < quiet && leads_any_among_others(sv))
-        mono_sleep_until(quiet < until_mono_ns ? quiet : until_mono_ns);
-    limit = mono_now() + HAND_OVER_S * (int64_t)NS_PER_S;
-    wait.deadline_mono_ns = limit < until_mono_ns ? limit : until_mono_ns;
-    if (members_transfer_all(sv->store, &wait, &err) != ST_OK)
-        log_err(sv->log, LOG_WARN, "node.hand_over", &err);
-}
-
 void server_drain(struct server *sv)
 {
     int64_t until = mono_now() + sv->info.options->drain_ns;
 
     frontend_refuse(sv->frontend);
     stop_keepers(sv);
-    hand_over(sv, until);
+    hand_over(sv->store, sv->log, until);
     log_event(sv->log, LOG_INFO, "node.drain", "limit_ms=%lld",
               (long long)(sv->info.options->drain_ns / NS_PER_MS));
     frontend_drain(sv->frontend, until);
@@ -911,8 +892,9 @@ static void give_up_schema_lease(struct server *sv)
 {
     if (txn_release_schema_lease(sv->space) || !txn_outwait_schema_lease(sv->space))
         return;
-    hand_over(sv, INT64_MAX); /* the balancer may have moved leaders back meanwhile */
-    drain_transactions(sv);   /* releases must follow the locks that were just transferred */
+    hand_over(sv->store, sv->log,
+              INT64_MAX);   /* the balancer may have moved leaders back meanwhile */
+    drain_transactions(sv); /* releases must follow the locks that were just transferred */
 }
 
 /* The reverse of server_open, but waits end before what they wait for: sessions stop waiting when the
@@ -941,6 +923,7 @@ void server_close(struct server *sv)
     }
     http_server_close(sv->http);
     frontend_close(sv->frontend);
+    tracing_stop(sv->tracing);
     peers_stop(sv->peers);
     monitor_free(sv->monitor);
     drills_free(sv->drills);

@@ -9,7 +9,7 @@ add_library(mrd_tcl MODULE mrd_tcl.c ${client}/connect.c ${client}/nearest.c ${c
   ${client}/session_state.c
             ${client}/transaction.c ${client}/value.c)
 foreach(source backlog cache cache_conn cache_holders cache_listener cache_table host_order pipeline
-    answer_wait lost_answer stored_rows)
+    answer_wait lost_answer stored_rows trace)
   target_sources(mrd_tcl PRIVATE ${client}/${source}.c)
 endforeach()
 set_target_properties(mrd_tcl PROPERTIES PREFIX "" OUTPUT_NAME mrd)

@@ -162,6 +162,8 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
         limit_vote(m, op);
     if (t != NULL && t->proof != NULL && m->phase >= VOTE && m->phase <= PREPARE)
         op->rq.proof = &g->proof;
+    if (t != NULL)
+        op->trace.to = m->trace;
     op->finished = on_leg;
 }
 
@@ -576,6 +578,7 @@ void many_commit(struct txn *t, struct txn_done done)
 
     m->t = t;
     m->done = done;
+    m->trace = thread_trace;
     TRY(space_now(t->s, &now, &err));
     m->id = space_new_id(t->s, now);
     m->since = now > t->seen.newest ? now : t->seen.newest + 1;

@@ -37,6 +37,7 @@ struct many {
     struct txn_space *s;
     struct txn *t; /* NULL: it has been told, or there is none */
     struct txn_done done;
+    struct trace_ref trace; /* of the statement that waits for `t` */
     enum phase phase;
     bool revoked;          /* the catalog's leader grants no leases until this commit ends */
     _Atomic size_t n_left; /* legs that run */

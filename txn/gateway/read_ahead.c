@@ -29,6 +29,7 @@ struct lane {
     bool here;     /* this node has a replica: the lane takes one of its processors */
     struct txn *t; /* owned until it has read */
     struct admission_claim claim;
+    struct trace_ref trace; /* a reference, until it has read */
     struct arena mem;
     struct bytes start, end, packed_filter, packed_reducer; /* in mem */
     void *filter;                                           /* opened for one slice; or NULL */
@@ -137,11 +138,14 @@ static bool run_lane(struct task *j)
         struct admission_ticket ticket;
 
         admission_enter(&ticket, l->s->admission, l->claim);
+        thread_trace = l->trace;
         read_tablet(l);
+        thread_trace.recorder = NULL;
         admission_end(&ticket);
         atomic_store(&l->state, LANE_OVER);
         waker_call(&l->over);
     }
+    trace_recorder_unref(l->trace.recorder);
     txn_free(l->t);
     lane_unref(l);
     return true;
@@ -166,6 +170,8 @@ static struct lane *lane_start(struct txn *owner, const struct read_ahead_scan *
     l->t->meter = (struct txn_meter){note_tablet, l};
     l->s = owner->s;
     l->claim.cancel = &l->cancel;
+    l->trace = thread_trace;
+    trace_recorder_ref(l->trace.recorder);
     l->here = here;
     l->skips = scan->skips;
     l->refs = 2;

@@ -314,6 +314,7 @@ struct leader_commit {
     void *done_arg;
     /* Filled by the time that `done` runs with ST_OK, if anything was chosen; good until then. NULL: not wanted. */
     struct part_proof *proof;
+    int64_t *commit_wait_ns; /* likewise: gets command.commit_wait_ns */
 };
 enum status leader_commit(struct leader *l, struct leader_ref *ref, struct leader_commit *c,
                           struct leader_wait *w, struct err *err) MRD_CHECKED;

@@ -235,6 +235,8 @@ static void answer(struct lcommit *c)
         c->proof->slot = c->cmd.slot;
         c->proof->passed = c->cmd.passed;
     }
+    if (done != NULL && c->commit_wait_ns != NULL)
+        *c->commit_wait_ns = c->cmd.commit_wait_ns;
     if (done != NULL && c->kind == RECORD_PREPARE)
         c->prepared(c->done_arg, &fate);
     else if (done != NULL)
@@ -484,6 +486,7 @@ static struct lcommit *commit_new(struct leader *l, const struct leader_commit *
     lc->done = c->done;
     lc->done_arg = c->done_arg;
     lc->proof = c->proof;
+    lc->commit_wait_ns = c->commit_wait_ns;
     return lc;
 }
 

@@ -114,6 +114,7 @@ struct lcommit {
     void (*done)(void *arg, enum status st, tstamp s, const struct err *err);
     void *done_arg;
     struct part_proof *proof;      /* as done, with which it goes; NULL: none is wanted */
+    int64_t *commit_wait_ns;       /* likewise */
     struct lcommit *next, *prev;   /* in leader.commits */
     struct lcommit *next_settling; /* as the next two the worker's: in leader.settling */
     bool settling;                 /* the worker's */

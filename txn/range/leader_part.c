@@ -362,6 +362,7 @@ static enum status prepare_part(struct leader *l, struct leader_ref *ref,
     lc->done = c->done;
     lc->done_arg = c->done_arg;
     lc->proof = c->proof;
+    lc->commit_wait_ns = c->commit_wait_ns;
     lc->asked_mono = leader_mono(l);
     lc->width_ms = width_ms(p->anchors);
     readmark_write_begin(l->marks, &lc->mark);

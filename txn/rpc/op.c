@@ -63,6 +63,7 @@ static void pause_up_to(struct op *op, int64_t most_us)
         op->pause_ns = most_us * NS_PER_US;
     op->due = now + op->pause_ns;
     op->phase = OP_PAUSED;
+    op_trace_pause(op);
 }
 
 static void pause_op(struct op *op)
@@ -241,6 +242,7 @@ static void try_here(struct op *op)
         op->rq.commit.done_arg = op->reply;
         op->rq.commit.n_locked = 0;
         op->rq.commit.proof = op->rq.proof == NULL ? NULL : &op->reply->proof;
+        op->rq.commit.commit_wait_ns = &op->reply->commit_wait_ns;
     }
     atomic_store(&op->woken, false);
     st = request_run(op->leader, &op->rq, &op->a, &op->wait, &op->err);
@@ -259,6 +261,7 @@ static void try_here(struct op *op)
         heard(op);
         op->due = space_mono(op->s) + (int64_t)OP_WAIT_MS * NS_PER_MS;
         op_note_wait(op);
+        op_trace_park(op);
     } else if (op->wait.moved) {
         if (request_locks(op->rq.kind) && !bound)
             leader_forget(op->leader, &op->rq.ref);
@@ -481,7 +484,8 @@ static void take_message(struct op *op, const struct op_reply *r)
         return;
     }
     op->n_silent = 0;
-    st = wire_get_answer(buf_bytes(&r->payload), &op->rq, &what, &op->a, &op->err);
+    st = wire_get_answer(leader_times_skip(buf_bytes(&r->payload)), &op->rq, &what, &op->a,
+                         &op->err);
     confirm_route(op, what);
     if (op->rq.kind == REQUEST_WHERE && what == WIRE_ENDED && st == ST_OK) {
         routes_learn(&op->s->routes, &op->a.where);
@@ -541,6 +545,7 @@ static bool take_reply(struct op *op)
     } else {
         take_message(op, r);
     }
+    op_trace_reply(op, r);
     op_reply_drop(r);
     return true;
 }
@@ -566,6 +571,7 @@ static void leave_leader_of_old(struct op *op)
 {
     (void)err_set(&op->err, ST_UNKNOWN, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
                   "node %u is no longer the leader of the tablet", op->called);
+    op_trace_abandon(op, op->err.sqlstate);
     op_reply_drop(op->reply);
     op->reply = NULL;
     op->alone_since = space_mono(op->s); /* the new leader gets the whole timeout */
@@ -578,30 +584,6 @@ static bool is_alone(const struct op *op, int64_t now)
     bool waits = op->phase == OP_PARKED || (op->phase == OP_CALLED && !op->reply->here);
 
     return !waits && now - op->alone_since >= op->s->o.op_timeout_ns;
-}
-
-/* Somebody wants it to end: ST_OK, or why. */
-static enum status check_wanted(const struct op *op, int64_t now, struct err *err)
-{
-    if (op->cancel != NULL && __atomic_load_n(op->cancel, __ATOMIC_RELAXED))
-        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
-                       "canceling statement due to user request");
-    if (op->deadline_mono_ns != 0 && now >= op->deadline_mono_ns) {
-        (void)err_set_for(err, op->phase == OP_PARKED ? REASON_PARKED_AT_DEADLINE : REASON_NONE,
-                          ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
-                          op->phase == OP_PARKED
-                              ? "the deadline passed during a wait for a lock, a lease or a commit"
-                              : "the operation did not finish before its deadline");
-        return op_say_cause(op, now, err);
-    }
-    /* While a call is out, the leader says when it has waited long enough. */
-    if (op->lock_timeout_ns != 0 && op->waits_since != 0 && op->phase != OP_CALLED &&
-        now - op->waits_since >= op->lock_timeout_ns) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_LOCK_NOT_AVAILABLE,
-                      "canceling statement due to lock timeout");
-        return op_say_cause(op, now, err);
-    }
-    return ST_OK;
 }
 
 static bool can_yield(const struct op *op)
@@ -626,7 +608,7 @@ static enum status patience(struct op *op, int64_t now, struct err *err)
     enum status st = ST_OK;
 
     if (!is_in_flight(op))
-        TRY(check_wanted(op, now, err));
+        TRY(op_check_wanted(op, now, err));
     if (delays_schema_change(op, now))
         return leader_say_late(err);
     if (is_alone(op, now))
@@ -655,6 +637,8 @@ static void give_up(struct op *op, enum status st, const struct err *why)
 
     if (op->phase == OP_PARKED)
         leader_unpark(op->leader, &op->wait);
+    op_trace_resume(op);
+    op_trace_abandon(op, why->sqlstate);
     if (op->reply != NULL && !op_reply_forgo(op->reply))
         return;     /* the next step takes it */
     if (unanswered) /* it may lock something yet, in whichever group has the key by then */
@@ -737,6 +721,7 @@ static bool step(struct op *op)
         if (!atomic_load(&op->woken) && !looks_again(op))
             break;
         leader_unpark(op->leader, &op->wait); /* whoever woke it has let go of it afterwards */
+        op_trace_resume(op);
         heard(op);
         op->phase = OP_TRY;
         return true;
@@ -751,10 +736,11 @@ static bool step(struct op *op)
         if (space_mono(op->s) < op->due)
             break;
         op->phase = OP_TRY;
+        op_trace_resume(op);
         st = patience(op, space_mono(op->s), &why);
         if (st != ST_OK)
             give_up(op, st, &why);
-        else if (op->repeated && check_wanted(op, space_mono(op->s), &why) != ST_OK)
+        else if (op->repeated && op_check_wanted(op, space_mono(op->s), &why) != ST_OK)
             ask_outcome(op);
         return true;
     case OP_OVER:
@@ -831,6 +817,8 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->pause_ns = 0;
     op->wait = (struct leader_wait){.wake = on_woken, .arg = op};
     op->reply = NULL;
+    op->trace.to.recorder = NULL;
+    op->trace.wait.start_mono = 0;
     op->err.st = ST_OK;
 }
 
@@ -925,6 +913,7 @@ static bool run_async(struct task *j)
         op->next->prev = op->prev;
     pthread_cond_broadcast(&s->wake);
     pthread_mutex_unlock(&s->mu);
+    op_trace_finish(op);
     op->finished(op, op->st, &op->err);
     return true;
 }
@@ -935,6 +924,7 @@ static void start(struct op *op, bool here)
 
     op->alone_since = space_mono(op->s);
     task_init(&op->task, s->pool, run_async);
+    op_trace_start(op);
     pthread_mutex_lock(&s->mu);
     op->prev = NULL;
     op->next = s->ops;

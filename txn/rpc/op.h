@@ -14,6 +14,7 @@
 
 #include "txn/gateway/abandoned.h"
 #include "txn/range/schema_gate.h"
+#include "txn/rpc/op_trace.h"
 #include "txn/rpc/pool.h"
 #include "txn/rpc/request.h"
 #include "txn/txn.h"
@@ -50,6 +51,7 @@ struct op {
     struct call_batch *batch; /* sends its requests to other nodes; borrowed, or NULL */
     /* It ends with ST_RETRY and `handed_back` where it would repeat a request that still waits. */
     bool hands_back;
+    struct op_trace trace;
     /* The operation's own, as what follows. */
     bool handed_back;
     enum op_phase phase;

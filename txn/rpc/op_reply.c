@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "txn/space_int.h"
 
 struct op_reply *op_reply_new(struct op *op, bool here)
@@ -18,6 +19,9 @@ struct op_reply *op_reply_new(struct op *op, bool here)
     r->waker = (struct waker){0};
     r->refs = 2;
     r->here = here;
+    r->request = op->rq.kind;
+    r->started_mono = op_is_traced(op) ? mono_now() : 0;
+    r->commit_wait_ns = -1;
     r->finished = false;
     r->payload = (struct buf){0};
     return r;
@@ -59,6 +63,8 @@ bool op_reply_forgo(struct op_reply *r)
 
 static void finish_reply(struct op_reply *r, enum status st, const struct err *err)
 {
+    if (r->started_mono != 0)
+        r->ended_mono = mono_now();
     r->st = st;
     if (st != ST_OK && err != NULL)
         r->err = *err;

@@ -25,8 +25,12 @@ struct op_reply {
     bool ends_pass;        /* whoever brought the reply ends that pass */
     struct waker waker;    /* the owner of an operation that runs itself */
     _Atomic unsigned refs;
-    bool here;             /* the end of a commit on this node; otherwise a message */
-    _Atomic bool finished; /* what follows is filled */
+    bool here; /* the end of a commit on this node; otherwise a message */
+    enum request_kind request;
+    int64_t started_mono;   /* 0: the operation is not traced */
+    _Atomic bool finished;  /* what follows is filled */
+    int64_t ended_mono;     /* if it is traced */
+    int64_t commit_wait_ns; /* of a commit on this node; negative: nothing was chosen */
     enum status st;
     tstamp ts;
     struct leader_fate fate;

@@ -1,5 +1,6 @@
 #include "txn/rpc/op_time.h"
 
+#include "base/reason.h"
 #include "base/time_account.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/request_kinds.h"
@@ -102,5 +103,28 @@ enum status txn_check_patience(const struct txn_space *s, const struct txn_patie
     if (how != NULL && how->deadline_mono_ns != 0 && space_mono(s) >= how->deadline_mono_ns)
         return err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
                        "the operation did not finish before its deadline");
+    return ST_OK;
+}
+
+enum status op_check_wanted(const struct op *op, int64_t now, struct err *err)
+{
+    if (op->cancel != NULL && __atomic_load_n(op->cancel, __ATOMIC_RELAXED))
+        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                       "canceling statement due to user request");
+    if (op->deadline_mono_ns != 0 && now >= op->deadline_mono_ns) {
+        (void)err_set_for(err, op->phase == OP_PARKED ? REASON_PARKED_AT_DEADLINE : REASON_NONE,
+                          ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW,
+                          op->phase == OP_PARKED
+                              ? "the deadline passed during a wait for a lock, a lease or a commit"
+                              : "the operation did not finish before its deadline");
+        return op_say_cause(op, now, err);
+    }
+    /* While a call is out, the leader says when it has waited long enough. */
+    if (op->lock_timeout_ns != 0 && op->waits_since != 0 && op->phase != OP_CALLED &&
+        now - op->waits_since >= op->lock_timeout_ns) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_LOCK_NOT_AVAILABLE,
+                      "canceling statement due to lock timeout");
+        return op_say_cause(op, now, err);
+    }
     return ST_OK;
 }

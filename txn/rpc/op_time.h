@@ -16,6 +16,9 @@ struct op;
 enum status txn_check_patience(const struct txn_space *s, const struct txn_patience *how,
                                struct err *err) MRD_CHECKED;
 
+/* Fails if the operation is cancelled, or its deadline or lock timeout has passed. */
+enum status op_check_wanted(const struct op *op, int64_t now, struct err *err) MRD_CHECKED;
+
 /* Accounts a sleep of the operation that began at from_mono and has just ended. */
 void op_account_sleep(const struct op *op, int64_t from_mono);
 /* Accounts the time in which the operation has just sent a request to another node. */

@@ -1,53 +1,61 @@
 #include "txn/rpc/request_kinds.h"
 
+#include <stddef.h>
+
 #include "base/check.h"
 
-enum { DEFINED = 1 << 15 };
-
-static const unsigned kinds[REQUEST_KIND_END] = {
-    [REQUEST_GET] = DEFINED | KIND_READS | KIND_LOCKS,
-    [REQUEST_GETS] = DEFINED | KIND_READS | KIND_LOCKS,
-    [REQUEST_SCAN] = DEFINED | KIND_READS | KIND_LOCKS | KIND_LARGE,
-    [REQUEST_LOCK] = DEFINED | KIND_LOCKS,
-    [REQUEST_COMMIT] = DEFINED | KIND_LOCKS | KIND_WRITES,
-    [REQUEST_OUTCOME] = DEFINED,
-    [REQUEST_LEASE] = DEFINED,
-    [REQUEST_CLOSE] = DEFINED,
-    [REQUEST_DIGEST] = DEFINED | KIND_ANY_REPLICA,
-    [REQUEST_CHOSEN] = DEFINED,
-    [REQUEST_WHERE] = DEFINED,
-    [REQUEST_VOTE] = DEFINED | KIND_LOCKS,
-    [REQUEST_PREPARE] = DEFINED | KIND_LOCKS | KIND_WRITES | KIND_NAMES_PART,
-    [REQUEST_FATE] = DEFINED | KIND_NAMES_PART,
-    [REQUEST_DECIDE] = DEFINED | KIND_NAMES_PART,
-    [REQUEST_KNOWN] = DEFINED | KIND_NAMES_PART,
-    [REQUEST_SPLIT] = DEFINED | KIND_LARGE | KIND_NAMES_GENERATION,
-    [REQUEST_TABLET] = DEFINED | KIND_LARGE,
-    [REQUEST_FREEZE] = DEFINED | KIND_LARGE | KIND_NAMES_GENERATION,
-    [REQUEST_THAW] = DEFINED | KIND_LARGE | KIND_NAMES_GENERATION,
-    [REQUEST_MERGE] = DEFINED | KIND_LARGE | KIND_NAMES_GENERATION,
-    [REQUEST_VOID] = DEFINED | KIND_LARGE | KIND_NAMES_GENERATION,
-    [REQUEST_VALIDATE] = DEFINED | KIND_LARGE | KIND_LOCKS,
-    [REQUEST_INTENTS] = DEFINED | KIND_LARGE | KIND_LOCKS | KIND_WRITES,
-    [REQUEST_POINT] = DEFINED | KIND_LARGE,
-    [REQUEST_REACHED] = DEFINED | KIND_LARGE | KIND_ANY_REPLICA,
-    [REQUEST_STANDS] = DEFINED | KIND_LARGE | KIND_LOCKS,
-    [REQUEST_GATEWAYS] = DEFINED | KIND_LARGE,
-    [REQUEST_ERASE] = DEFINED | KIND_LARGE | KIND_ANY_REPLICA,
-    [REQUEST_SWEEP] = DEFINED | KIND_LARGE | KIND_ANY_REPLICA,
-    [REQUEST_SCANS] = DEFINED | KIND_READS | KIND_LOCKS | KIND_LARGE,
-    [REQUEST_LOCK_KEYS] = DEFINED | KIND_LOCKS,
-    [REQUEST_CARRIED] = DEFINED | KIND_LARGE | KIND_LOCKS,
-    [REQUEST_STAGE] = DEFINED | KIND_LARGE | KIND_LOCKS | KIND_WRITES,
-    [REQUEST_CHANGES] = DEFINED | KIND_LARGE,
-    [REQUEST_CACHE_LEASE] = DEFINED,
-    [REQUEST_UNLOCK] = DEFINED | KIND_LARGE | KIND_LOCKS,
+static const struct {
+    const char *name;
+    unsigned properties;
+} kinds[REQUEST_KIND_END] = {
+    [REQUEST_GET] = {"get", KIND_READS | KIND_LOCKS},
+    [REQUEST_GETS] = {"get many", KIND_READS | KIND_LOCKS},
+    [REQUEST_SCAN] = {"scan", KIND_READS | KIND_LOCKS | KIND_LARGE},
+    [REQUEST_LOCK] = {"lock", KIND_LOCKS},
+    [REQUEST_COMMIT] = {"commit", KIND_LOCKS | KIND_WRITES},
+    [REQUEST_OUTCOME] = {"outcome", 0},
+    [REQUEST_LEASE] = {"schema lease", 0},
+    [REQUEST_CLOSE] = {"close timestamp", 0},
+    [REQUEST_DIGEST] = {"digest", KIND_ANY_REPLICA},
+    [REQUEST_CHOSEN] = {"confirm reads", 0},
+    [REQUEST_WHERE] = {"find tablet", 0},
+    [REQUEST_VOTE] = {"vote", KIND_LOCKS},
+    [REQUEST_PREPARE] = {"prepare", KIND_LOCKS | KIND_WRITES | KIND_NAMES_PART},
+    [REQUEST_FATE] = {"participant state", KIND_NAMES_PART},
+    [REQUEST_DECIDE] = {"decide", KIND_NAMES_PART},
+    [REQUEST_KNOWN] = {"forget", KIND_NAMES_PART},
+    [REQUEST_SPLIT] = {"split", KIND_LARGE | KIND_NAMES_GENERATION},
+    [REQUEST_TABLET] = {"describe tablet", KIND_LARGE},
+    [REQUEST_FREEZE] = {"freeze", KIND_LARGE | KIND_NAMES_GENERATION},
+    [REQUEST_THAW] = {"thaw", KIND_LARGE | KIND_NAMES_GENERATION},
+    [REQUEST_MERGE] = {"merge", KIND_LARGE | KIND_NAMES_GENERATION},
+    [REQUEST_VOID] = {"cancel merge", KIND_LARGE | KIND_NAMES_GENERATION},
+    [REQUEST_VALIDATE] = {"validate reads", KIND_LARGE | KIND_LOCKS},
+    [REQUEST_INTENTS] = {"write intents", KIND_LARGE | KIND_LOCKS | KIND_WRITES},
+    [REQUEST_POINT] = {"read index", KIND_LARGE},
+    [REQUEST_REACHED] = {"await replica", KIND_LARGE | KIND_ANY_REPLICA},
+    [REQUEST_STANDS] = {"check locks", KIND_LARGE | KIND_LOCKS},
+    [REQUEST_GATEWAYS] = {"await gateways", KIND_LARGE},
+    [REQUEST_ERASE] = {"erase", KIND_LARGE | KIND_ANY_REPLICA},
+    [REQUEST_SWEEP] = {"sweep", KIND_LARGE | KIND_ANY_REPLICA},
+    [REQUEST_SCANS] = {"scan many", KIND_READS | KIND_LOCKS | KIND_LARGE},
+    [REQUEST_LOCK_KEYS] = {"lock many", KIND_LOCKS},
+    [REQUEST_CARRIED] = {"find locks", KIND_LARGE | KIND_LOCKS},
+    [REQUEST_STAGE] = {"stage writes", KIND_LARGE | KIND_LOCKS | KIND_WRITES},
+    [REQUEST_CHANGES] = {"changes", KIND_LARGE},
+    [REQUEST_CACHE_LEASE] = {"cache lease", 0},
+    [REQUEST_UNLOCK] = {"unlock", KIND_LARGE | KIND_LOCKS},
 };
 
 bool request_kind_has(enum request_kind kind, enum request_property property)
 {
     if (kind <= 0 || kind >= REQUEST_KIND_END)
         return false; /* the decoder asks before it has rejected the message */
-    ASSERT((kinds[kind] & DEFINED) != 0);
-    return (kinds[kind] & property) != 0;
+    ASSERT(kinds[kind].name != NULL);
+    return (kinds[kind].properties & property) != 0;
+}
+
+const char *request_kind_name(enum request_kind kind)
+{
+    return kind > 0 && kind < REQUEST_KIND_END ? kinds[kind].name : "unknown";
 }

@@ -61,5 +61,7 @@ enum request_property {
 
 /* False for a number that is no kind. */
 bool request_kind_has(enum request_kind kind, enum request_property property);
+/* Returns its name in traces, or "unknown". */
+const char *request_kind_name(enum request_kind kind);
 
 #endif

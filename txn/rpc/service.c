@@ -13,6 +13,7 @@
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/batch_reply.h"
+#include "txn/rpc/leader_times.h"
 #include "txn/rpc/notice.h"
 #include "txn/rpc/route_fetch.h"
 #include "txn/rpc/wire_int.h"
@@ -46,6 +47,7 @@ struct served {
     struct answer a;
     struct leader *leader; /* who was asked last */
     struct leader_wait wait;
+    struct leader_times times;
     bool parked;
     _Atomic bool woken;
     _Atomic int64_t wait_until; /* mono; INT64_MAX: not decoded yet */
@@ -97,6 +99,8 @@ static void answer(struct served *x, enum wire_what what, enum status st, const 
 
     if (!x->wants_reply)
         return;
+    if (version_allows(txn_cluster_version(x->v->s), FEATURE_LEADER_TIMES))
+        leader_times_put(&x->times, space_mono(x->v->s), &b);
     wire_put_answer(&b, &x->rq, what, st, &x->a, err, txn_cluster_version(x->v->s));
     if (x->batch == NULL) {
         space_reply(x->v->s, x->token, ST_OK, buf_bytes(&b), NULL);
@@ -177,6 +181,7 @@ static enum status decode(struct served *x, struct err *err)
     x->rq.commit.prepared = on_prepared;
     x->rq.commit.done_arg = x;
     x->rq.commit.proof = x->rq.proof;
+    x->rq.commit.commit_wait_ns = &x->times.commit.commit_wait_ns;
     x->a.mem = &x->mem;
     x->decoded = true;
     x->bound = request_is_bound(&x->rq);
@@ -196,6 +201,13 @@ static bool may_wait(struct served *x)
     return true;
 }
 
+static void unpark(struct served *x)
+{
+    leader_unpark(x->leader, &x->wait);
+    leader_times_resume(&x->times, space_mono(x->v->s));
+    x->parked = false;
+}
+
 /* True: it goes on waiting. Otherwise it is not parked any more; *out_again: nobody woke it. */
 static bool stays_parked(struct served *x, bool *out_again)
 {
@@ -207,8 +219,7 @@ static bool stays_parked(struct served *x, bool *out_again)
     }
     if (*out_again)
         leader_cause_away(x->leader, &x->wait, &x->a.cause);
-    leader_unpark(x->leader, &x->wait);
-    x->parked = false;
+    unpark(x);
     return false;
 }
 
@@ -256,6 +267,20 @@ static bool is_orphan(struct served *x)
     return orphan && request_locks(x->rq.kind);
 }
 
+/* The leader has parked the request. Returns true if it has been answered instead. */
+static bool park(struct served *x)
+{
+    leader_times_park(&x->times,
+                      request_wait_begin(x->leader, &x->wait, x->rq.kind, space_mono(x->v->s)));
+    /* One that is woken again and again, and has to wait further each time, must not wait for ever. */
+    if (may_wait(x))
+        return false;
+    leader_cause_away(x->leader, &x->wait, &x->a.cause);
+    unpark(x);
+    answer(x, WIRE_WAITS, ST_OK, NULL);
+    return true;
+}
+
 /* False: it is parked. */
 static bool run_request(struct served *x)
 {
@@ -285,8 +310,10 @@ static bool run_request(struct served *x)
         return answer_elsewhere(x);
     atomic_store(&x->woken, false);
     txn_preempt(x->v->s->o.hand);
-    if (commits)
+    if (commits) {
         atomic_fetch_add(&x->refs, 1); /* `done` has it */
+        x->times.commit = (struct commit_times){space_mono(x->v->s), -1};
+    }
     st = request_run(x->leader, &x->rq, &x->a, &x->wait, &err);
     x->parked = x->wait.parked;
     if (!commits && is_orphan(x))                       /* since it began */
@@ -309,14 +336,7 @@ static bool run_request(struct served *x)
         answer(x, WIRE_ENDED, st, &err);
         return true;
     }
-    /* One that is woken again and again, and has to wait further each time, must not wait for ever. */
-    if (may_wait(x))
-        return false;
-    leader_cause_away(x->leader, &x->wait, &x->a.cause);
-    leader_unpark(x->leader, &x->wait);
-    x->parked = false;
-    answer(x, WIRE_WAITS, ST_OK, NULL);
-    return true;
+    return park(x);
 }
 
 /* Readers of change streams leave half of the node's requests to transactions: beyond that, they
@@ -532,6 +552,7 @@ static struct served *served_new(struct service *v, const struct rpc_msg *msg, s
     x->from = msg->from;
     x->incarnation = msg->incarnation;
     x->token = msg->token;
+    x->times.received_mono = msg->received_mono_ns;
     arena_init(&x->mem, 0);
     x->payload = arena_copy(&x->mem, payload);
     x->wait.wake = on_woken;

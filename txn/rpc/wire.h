@@ -31,6 +31,7 @@ enum {
     WIRE_VERSION_REDUCER = 9, /* likewise, with a reducer behind the filter, which may be empty */
     WIRE_VERSION_BATCH = 10,  /* several requests in one WIRE_CALL (call_batch.h) */
     WIRE_VERSION_ROUTES = 11, /* a WIRE_CALL for a part of the tablet map (route_fetch.h) */
+    WIRE_VERSION_TIMES = 12,  /* an answer that begins with the leader's times (leader_times.h) */
     WIRE_HEARD_MAX = 4096     /* ids in one message */
 };
 

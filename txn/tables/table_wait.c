@@ -114,12 +114,15 @@ enum status table_wait_sleep(struct table_wait *w, int64_t until_mono, struct er
 {
     struct txn_space *s = w->txn->s;
     int64_t now = space_mono(s);
+    struct lock_holder holder = {0};
     struct err why;
     bool is_blocked;
     enum status st;
 
     pthread_mutex_lock(&s->tables.mu);
     is_blocked = w->blockers.n > 0;
+    if (is_blocked)
+        holder.txn = w->blockers.ids[0];
     for (size_t i = 0; i < w->blockers.n; i++) /* T38: its own locks never stop a transaction */
         ASSERT(!txn_id_eq(w->blockers.ids[i], w->txn->ref.id));
     if (is_blocked && w->blocked_mono == 0) {
@@ -142,6 +145,8 @@ enum status table_wait_sleep(struct table_wait *w, int64_t until_mono, struct er
         until_mono = earlier(next_look(w, until_mono), w->probe_mono);
     if (until_mono > now)
         space_sleep(s, &w->waker, until_mono - now);
+    if (is_blocked && s->o.hand == NULL)
+        trace_add_wait(SPAN_LOCK_WAIT, now, holder);
     return ST_OK;
 }
 

@@ -5,8 +5,11 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/parse/redact.h"
 #include "sql/services/activity/activity_int.h"
+#include "sql/services/activity/lock_holders.h"
+#include "sql/services/activity/trace_store.h"
 #include "sql/types/utf8.h"
 
 enum { NODE_STEP = 1000000, NODES_APART = 2147 };
@@ -42,6 +45,8 @@ struct activities *activities_new(struct txn_space *space, const struct activity
 
     as->space = space;
     as->peers = peers;
+    as->traces = trace_store_new(as);
+    as->ended = ended_txns_new();
     pthread_mutex_init(&as->mu, NULL);
     return as;
 }
@@ -51,8 +56,15 @@ void activities_free(struct activities *as)
     if (as == NULL)
         return;
     ASSERT(as->first == NULL);
+    trace_store_free(as->traces);
+    ended_txns_free(as->ended);
     pthread_mutex_destroy(&as->mu);
     free(as);
+}
+
+struct trace_store *activities_traces(const struct activities *as)
+{
+    return as->traces;
 }
 
 static int64_t now_us(const struct activity *a)
@@ -149,8 +161,17 @@ void activity_spare_txn(struct activity *a)
     pthread_mutex_unlock(&a->mu);
 }
 
+/* Only the session's thread changes these fields, so it reads them without the lock. */
+static __attribute__((noinline)) void remember_holder(const struct activity *a)
+{
+    if (a->txn.start != 0 && now_us(a) - a->txn.start / NS_PER_US >= ENDED_TXN_MIN_US)
+        ended_txns_add(a->all->ended, (struct lock_holder){a->txn, a->o.id, a->role});
+}
+
 void activity_end_txn(struct activity *a)
 {
+    if (!a->txn_reads)
+        remember_holder(a);
     pthread_mutex_lock(&a->mu);
     a->txn = (struct txn_id){0};
     a->txn_us = 0;

@@ -17,6 +17,7 @@
 
 struct activities; /* the sessions of one node */
 struct activity;   /* one of them */
+struct trace_store;
 
 enum {
     ACTIVITY_STATEMENT_MAX = 1023, /* bytes of a statement; the rest is cut off */
@@ -47,6 +48,7 @@ struct activity_peers {
 
 struct activities *activities_new(struct txn_space *space, const struct activity_peers *peers);
 void activities_free(struct activities *as); /* without sessions; NULL is fine */
+struct trace_store *activities_traces(const struct activities *as);
 /* What another node has asked. */
 void activities_answer(struct activities *as, struct bytes question, struct buf *out);
 

@@ -32,6 +32,8 @@ struct activity {
 struct activities {
     struct txn_space *space;
     const struct activity_peers *peers; /* NULL: none */
+    struct trace_store *traces;
+    struct ended_txns *ended; /* lock_holders.h */
     pthread_mutex_t mu;
     struct activity *first; /* guarded by mu */
 };

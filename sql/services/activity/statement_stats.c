@@ -206,6 +206,11 @@ void statement_recorder_load(struct statement_recorder *r, struct statement_slot
     pthread_mutex_unlock(&r->mu);
 }
 
+const char *statement_slot_text(const struct statement_slot *slot)
+{
+    return slot->entry->row.text;
+}
+
 /* Readers */
 
 static void flush_recorders(struct statement_stats *all)

@@ -67,6 +67,9 @@ statement_recorder_slot(struct statement_recorder *r, struct statement_key key, 
     return slot;
 }
 
+/* Returns the normalized text. It is valid as long as the slot. */
+const char *statement_slot_text(const struct statement_slot *slot);
+
 struct statement_row {
     struct statement_key key;
     const char *text;

@@ -435,7 +435,7 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
 
     w->nap = w->nap == 0 ? NAP_MIN_NS : w->nap < NAP_MAX_NS ? 2 * w->nap : w->nap;
     mono_sleep_until(mono_now() + w->nap);
-    time_span_end(wait, TIME_LOCK);
+    time_span_end_lock_wait(wait, how->holder != NULL ? *how->holder : 0);
     if (how->lock_timeout_ns > 0 && mono_now() - w->since >= how->lock_timeout_ns)
         return err_set(err, ST_REJECT, SQLSTATE_LOCK_NOT_AVAILABLE,
                        "canceling statement due to lock timeout");

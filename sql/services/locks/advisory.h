@@ -50,6 +50,7 @@ struct advisory_wait {
     /* Optional. Is called each time the lock is found held by that session. An error ends the wait. */
     enum status (*on_held)(void *arg, uint32_t session, struct err *err);
     void *arg;
+    const uint32_t *holder; /* optional, for traces: the session that on_held was last told */
 };
 
 /* Locks the point of the lock for the transaction, and waits until no other session holds it.

@@ -65,6 +65,7 @@ const ICONS = {
   metrics: 'M3 12h4l3-8l4 16l3-8h4',
   heat: 'M4 4h16v16H4zM4 9.3h16M4 14.7h16M9.3 4v16M14.7 4v16',
   statements: 'M5 7l5 5l-5 5M13 17h6',
+  traces: 'M4 6h16M7 12h7M12 18h6',
   sessions: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   objectives: `${CIRCLE}M12 7.5a4.5 4.5 0 1 0 0 9a4.5 4.5 0 0 0 0-9M12 12h.01`,
   jobs: `${CIRCLE}M12 7v5l3 2`,

@@ -12,10 +12,11 @@ import { objectivesPage } from './page_objectives.js';
 import { overviewPage } from './page_overview.js';
 import { sessionsPage } from './page_sessions.js';
 import { statementsPage } from './page_statements.js';
+import { tracesPage } from './page_traces.js';
 import { badge, segmented } from './widgets.js';
 
-const PAGES = [overviewPage, nodesPage, metricsPage, heatPage, statementsPage, sessionsPage,
-  objectivesPage, jobsPage, backupsPage, importsPage, eventsPage];
+const PAGES = [overviewPage, nodesPage, metricsPage, heatPage, statementsPage, tracesPage,
+  sessionsPage, objectivesPage, jobsPage, backupsPage, importsPage, eventsPage];
 const RANGE_MINUTES = [10, 30, 60];
 const REFRESH_MS = INTERVAL_MS / 2;
 

@@ -699,7 +699,8 @@ static void send_parameters(struct conn *c)
         {"application_name", ""},
         {"in_hot_standby", "off"},
         {"default_transaction_read_only", "off"},
-        {"meridian_session_settings", ""}, /* sql/session/session_state.h */
+        {"meridian_session_settings", ""},   /* sql/session/session_state.h */
+        {"meridian_bind_traceparent", "on"}, /* sql/session/trace_protocol.h */
     };
 
     for (size_t i = 0; i < sizeof reported / sizeof reported[0]; i++) {

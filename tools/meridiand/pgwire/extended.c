@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/session/trace_protocol.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
@@ -212,16 +213,33 @@ void extended_forget_portals(struct conn *c)
         forget_portal(c, &c->portals);
 }
 
-static enum status do_bind(struct conn *c, const struct bind *b, struct err *err)
+/* Removes a last parameter that the statement does not have, if it is a traceparent. */
+static bool take_traceparent(struct bind *b, size_t n_wanted, struct traceparent *out)
+{
+    const struct bytes prefix = bytes_str(TRACE_KEY "=");
+    struct bytes value = b->param[n_wanted].value;
+
+    if (!bytes_starts(value, prefix) ||
+        !traceparent_parse((const char *)value.ptr + prefix.len, value.len - prefix.len, out))
+        return false;
+    b->in.n -= b->in.n > 1 && b->in.n == b->n_params;
+    b->n_params--;
+    return true;
+}
+
+static enum status do_bind(struct conn *c, struct bind *b, struct err *err)
 {
     const struct frontend_backend *be = c->f->opts.backend;
     const enum sql_type *types = NULL;
     const struct column_desc *cols = NULL;
     size_t n_types = 0, n_cols = 0;
     struct datum *values;
+    struct traceparent parent;
+    bool has_parent;
     enum status st = ST_OK;
 
     TRY(be->describe(c->s, b->statement, &types, &n_types, &cols, &n_cols, err));
+    has_parent = b->n_params == n_types + 1 && take_traceparent(b, n_types, &parent);
     TRY(check_bind(b, n_types, n_cols, err));
     TRY(admit_formats(c, b, err));
     values = arena_alloc(&c->msg_mem, (b->n_params + 1) * sizeof *values);
@@ -229,6 +247,8 @@ static enum status do_bind(struct conn *c, const struct bind *b, struct err *err
         TRY(decode_param(c, &b->param[i], format_is_binary(&b->in, i), types[i], &values[i], err));
     TRY(be->bind(c->s, b->portal, b->statement, values, b->n_params, err));
     keep_formats(c, b->portal, &b->out);
+    if (has_parent && be->set_traceparent != NULL)
+        be->set_traceparent(c->s, &parent);
 out:
     return st;
 }

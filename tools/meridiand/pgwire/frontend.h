@@ -44,6 +44,7 @@ struct frontend_backend {
                             size_t *out_n_cols, struct err *err);
     enum status (*bind)(struct session *s, const char *portal, const char *statement,
                         const struct datum *params, size_t n_params, struct err *err);
+    void (*set_traceparent)(struct session *s, const struct traceparent *parent); /* may be NULL */
     enum status (*describe_portal)(struct session *s, const char *portal,
                                    const struct column_desc **out_cols, size_t *out_n_cols,
                                    struct err *err);
