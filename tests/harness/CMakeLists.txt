@@ -41,6 +41,11 @@ add_executable(frozen_node frozen_node.c)
 target_compile_options(frozen_node PRIVATE ${MRD_WARNINGS})
 target_link_libraries(frozen_node PRIVATE mrd_base meridian_static)
 
+# Sends statements with a trace context.
+add_executable(trace_client trace_client.c)
+target_compile_options(trace_client PRIVATE ${MRD_WARNINGS})
+target_link_libraries(trace_client PRIVATE meridian_static)
+
 # Calls the driver's pool for tests/cluster/clients/pool.test.
 add_executable(pool_client pool_client.c)
 target_compile_options(pool_client PRIVATE ${MRD_WARNINGS})
