@@ -11,6 +11,7 @@
 #include "base/memory_pressure.h"
 #include "base/metrics.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 
 #define MS(n) ((int64_t)(n)*NS_PER_MS)
 #define US(n) ((int64_t)(n)*NS_PER_US)
@@ -361,6 +362,8 @@ static void take_turn(struct admission_ticket *t, int64_t now)
     move_locked(a, t, TICKET_IN_QUEUE);
     dispatch_locked(a, now);
     waits = t->place == TICKET_IN_QUEUE;
+    if (waits)
+        wait_state_set(WAIT_ADMISSION);
     wait_locked(a, t);
     t->wake = NULL;
     t->state = t->place == TICKET_IN_SLOT ? TICKET_RUNNING : TICKET_LONG;

@@ -159,7 +159,7 @@ void log_event(struct logger *log, enum log_level level, const char *event, cons
 {
     va_list ap;
 
-    if (log != NULL && level <= LOG_WARN) {
+    if (log != NULL && level <= LOG_INFO) {
         va_start(ap, fmt);
         feed_tap(log, level, event, fmt, ap);
         va_end(ap);

@@ -1,5 +1,5 @@
 /*
- * log_tap.h - a copy of a logger's warnings and errors, whatever its level. The audit log is not
+ * log_tap.h - a copy of a logger's events above debug, whatever its level. The audit log is not
  * copied. Thread: any.
  */
 #ifndef MRD_BASE_LOG_TAP_H

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/trace_recorder.h"
+#include "base/wait_state.h"
 
 _Thread_local struct time_account thread_time;
 
@@ -17,6 +18,7 @@ static int64_t account(struct time_span span, enum time_kind kind)
     int64_t ns = mono_now() - span.start_mono;
 
     time_account_add(kind, ns - inner_ns);
+    wait_state_set(WAIT_RUNNING);
     return ns;
 }
 

@@ -2,6 +2,7 @@
 #include "base/admission.h"
 #include "base/clock.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
 
@@ -90,8 +91,10 @@ enum status space_wait_after(struct txn_space *s, tstamp t, int64_t deadline_mon
 
     if (s->o.hand == NULL) {
         struct time_span wait = time_span_begin();
-        enum status st = tt_wait_after(s->o.tt, t, deadline_mono_ns, err);
+        enum status st;
 
+        wait_state_set(WAIT_COMMIT);
+        st = tt_wait_after(s->o.tt, t, deadline_mono_ns, err);
         time_span_end(wait, TIME_COMMIT_WAIT);
         return st;
     }

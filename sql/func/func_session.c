@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "base/wait_state.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 #include "sql/types/charset.h"
@@ -170,11 +171,13 @@ static enum status sleep_ns(const struct func_env *env, double ns, struct datum 
 
     if (ns > 0) /* neither NaN */
         end = ns < (double)(INT64_MAX - now) ? now + (int64_t)ns : INT64_MAX;
+    wait_state_set(WAIT_IDLE);
     while (st == ST_OK && now < end) {
         mono_sleep_until(end - now < NAP_NS ? end : now + NAP_NS);
         now = mono_now();
         st = limit_time(env, err);
     }
+    wait_state_set(WAIT_RUNNING);
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
 }
 

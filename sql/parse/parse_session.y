@@ -180,6 +180,15 @@ show(A) ::= SHOW ID(N) FROM dotted(X). {
     A = show_new(p, N.str, dotted_text(p, X));
     A->show->of = qual_of(p, X);
 }
+show(A) ::= SHOW ID(N) ID(X) FROM(F) SCONST(S) history_end(T). {
+    if (strcmp(N.str, "history") != 0)
+        parser_syntax_error(p, &F);
+    A = show_new(p, N.str, X.str);
+    A->show->of = (struct qual_name){.schema = S.str, .name = T}; /* see session_history.h */
+}
+%type history_end {const char *}
+history_end(A) ::= . { A = NULL; }
+history_end(A) ::= TO SCONST(T). { A = T.str; }
 
 show(A) ::= SHOW CREATE anyword(K) dotted(X). { A = show_create_new(p, K, X); }
 show(A) ::= SHOW ID(N) FOR(F) anyword(K) dotted(X). { A = show_placement_new(p, N, F, K, qual_of(p, X)); }

@@ -69,3 +69,22 @@ uint32_t sql_session_of_txn(struct sql_database *db, struct txn_id txn)
     arena_fini(&mem);
     return id;
 }
+
+struct activities *sql_activities(struct sql_database *db)
+{
+    return db->activities;
+}
+
+struct statement_stats *sql_statement_stats(struct sql_database *db)
+{
+    return db->statement_stats;
+}
+
+struct catalog *sql_last_catalog(struct sql_database *db)
+{
+    struct catalog *last = catalog_cache_last(db->cache);
+    struct catalog *all = last != NULL ? catalog_of_database(last, 0) : NULL;
+
+    catalog_unref(last);
+    return all;
+}

@@ -26,4 +26,11 @@ const char *sql_table_of_key(struct sql_database *db, struct bytes key,
 /* Returns the id of the session that runs a transaction, or 0. It may ask another node. */
 uint32_t sql_session_of_txn(struct sql_database *db, struct txn_id txn);
 
+/* The sessions and the statement statistics of this node. They live as long as `db`. */
+struct activities *sql_activities(struct sql_database *db);
+struct statement_stats *sql_statement_stats(struct sql_database *db);
+/* Returns a reference to the last catalog of all databases that the node has seen, or NULL. It
+ * never waits. */
+struct catalog *sql_last_catalog(struct sql_database *db);
+
 #endif

@@ -168,6 +168,7 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
         s->who.shown.superuser = opts->login->superuser;
         settings_tell_superuser(s->settings, opts->login->superuser);
     }
+    s->stale_login.may_be_anybody = opts->may_be_anybody;
     session_know_roles(s);
     session_open_sequences(s);
     session_open_locks(s);

@@ -121,6 +121,7 @@ struct sql_login {
     bool has_password;
     bool guarded; /* some superuser can log in with a password */
     bool stale;   /* from the last known catalog: the session checks it again before it works */
+    bool may_be_anybody; /* the node has no catalog, and trusts the client with every role */
 };
 /* ST_RETRY: the catalog cannot be read now, nor has this node ever read it. */
 enum status sql_login(struct sql_database *db, const char *user, const struct txn_patience *how,
@@ -131,6 +132,7 @@ bool sql_login_cached(struct sql_database *db, const char *user, struct sql_logi
                       bool *out_monitor);
 
 struct session_options {
+    bool may_be_anybody; /* as in struct sql_login, for a session without `login` */
     const char *user, *database, *application_name; /* copied */
     const char
         *alias; /* the name by which the client asked for the database, if another; or NULL */

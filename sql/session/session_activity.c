@@ -28,7 +28,8 @@ void session_open_activity(struct session *s, const struct session_options *opts
                                  .cancel = cancel,
                                  .session = s,
                                  .end = opts->end,
-                                 .end_arg = opts->end_arg};
+                                 .end_arg = opts->end_arg,
+                                 .wait = &s->stats.wait};
 
     s->activity = activity_open(s->db->activities, &o);
     session_rests(s);

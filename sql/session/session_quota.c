@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/wait_state.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
@@ -36,6 +37,7 @@ static void wait_until(struct session *s, int64_t until_mono)
          now = mono_now()) {
         int64_t nap_end = now + NAP_MS * (int64_t)NS_PER_MS;
 
+        wait_state_set(WAIT_ADMISSION);
         mono_sleep_until(until_mono < nap_end ? until_mono : nap_end);
     }
     if (wait.start_mono < until_mono)

@@ -30,6 +30,7 @@ void session_stats_open(struct session *s)
 {
     statement_recorder_init(&s->stats.recorder, s->db->statement_stats);
     s->stats.log = settings_log(s->settings);
+    atomic_init(&s->stats.wait.kind, WAIT_IDLE);
     s->stats.latency = s->db->latency;
     s->stats.ticket = (struct admission_ticket){
         .admission = txn_admission(s->db->opts.space), .describe = describe_statement, .arg = s};
@@ -57,6 +58,9 @@ void session_stats_begin(struct session *s, const struct stmt *stmt, const char 
     t->rows = t->retries = 0;
     t->in_txn |= s->state != SESSION_FAILED;
     t->before = thread_time;
+    t->outer_wait = thread_wait;
+    thread_wait = &t->wait;
+    wait_state_set(WAIT_RUNNING);
     (void)admission_begin(&t->ticket); /* a nested session counts against the outer one */
     t->start_mono = mono_now() - planning_ns;
     session_trace_begin(s, &t->trace, t->log, t->start_mono, planning_ns);
@@ -141,6 +145,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
 
     admission_end(&t->ticket);
     session_trace_detach(&t->trace);
+    atomic_store_explicit(&t->wait.kind, WAIT_IDLE, memory_order_relaxed);
+    thread_wait = t->outer_wait;
     if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
         usage_add(&t->usage, 0, 0, USAGE_DEADLOCKS, 1);
     if (objective_meter_is_on(&t->objectives.meter))
@@ -176,6 +182,7 @@ static void on_commit_end(void *arg, bool committed)
     struct session_stats *t = arg;
 
     t->commit.ended_mono = mono_now();
+    t->wait.commits = false;
     t->commit.told.fn(t->commit.told.arg, committed);
 }
 
@@ -187,6 +194,7 @@ struct txn_told session_stats_leave_commit(struct session *s, struct txn_told to
     t->commit.proposed_mono = mono_now();
     t->commit.accounted_ns = thread_time.total_ns;
     t->commit.ended_mono = 0;
+    t->wait.commits = true;
     return (struct txn_told){on_commit_end, t};
 }
 
@@ -211,6 +219,7 @@ void session_stats_end_settle(struct session *s, enum status st, const struct er
     struct session_stats *t = &s->stats;
     int64_t ns = mono_now() - t->start_mono;
 
+    t->wait.commits = false;
     time_account_since(&t->before, &t->commit.split);
     if (st != ST_OK)
         t->rows = 0;

@@ -6,6 +6,7 @@
 #define MRD_SQL_SESSION_STATS_H
 
 #include "base/admission.h"
+#include "base/wait_state.h"
 #include "sql/parse/ast.h"
 #include "sql/services/activity/statement_stats.h"
 #include "sql/services/activity/usage.h"
@@ -33,7 +34,9 @@ struct session_stats {
     int64_t start_mono;
     struct time_account before; /* the thread's account at that time */
     int64_t rows, retries;
-    bool is_resumed; /* a suspended portal continues: this is not another call */
+    struct wait_state wait;
+    struct wait_state *outer_wait; /* of the statement within which a nested session runs */
+    bool is_resumed;               /* a suspended portal continues: this is not another call */
 
     /* A statement whose commit is still in flight is recorded when the session settles. */
     struct {

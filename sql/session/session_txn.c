@@ -369,8 +369,10 @@ static bool leave_commit(struct session *s)
         return false;
     s->last = false;
     session_limit_waits(s);
-    if (s->catch_up.pending || !txn_commit_leave(s->txn, session_stats_leave_commit(s, told)))
+    if (s->catch_up.pending || !txn_commit_leave(s->txn, session_stats_leave_commit(s, told))) {
+        s->stats.wait.commits = false;
         return false;
+    }
     activity_end_txn(s->activity);
     s->left_commit.txn = s->txn;
     s->left_commit.again_from = s->batch.kept ? 0 : s->batch.first_made;

@@ -23,6 +23,7 @@
 #include "sql/session/restriction.h"
 #include "sql/session/session_audit.h"
 #include "sql/session/session_explain.h"
+#include "sql/session/session_history.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock_table.h"
@@ -31,6 +32,7 @@
 #include "sql/session/session_role.h"
 #include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"
+#include "sql/sysviews/history_tables.h"
 #include "sql/sysviews/status_tables.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/type_name.h"
@@ -232,6 +234,8 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     }
     if (strcasecmp(t->name, "placement") == 0)
         return session_show_placement(s, t->placed, out, err);
+    if (show_is_history(t))
+        return session_show_history(s, t, out, err);
     if (table != NULL)
         return show_virtual(s, t, table, &w, err);
     value = room;
@@ -625,10 +629,9 @@ static void text_columns(const char *const *names, size_t n, struct arena *mem,
     *out_n = n;
 }
 
-static void virtual_columns(const struct status_table *t, struct arena *mem,
+static void virtual_columns(const struct virtual_table *v, struct arena *mem,
                             struct column_desc **out, size_t *out_n)
 {
-    const struct virtual_table *v = t->view;
     struct column_desc *cols = arena_zalloc(mem, v->n_columns * sizeof *cols);
 
     for (size_t i = 0; i < v->n_columns; i++)
@@ -645,12 +648,18 @@ static enum status show_columns(struct session *s, const struct show_stmt *t, st
     const char *spelling = NULL;
 
     if (table != NULL) {
-        virtual_columns(table, mem, out, out_n);
+        virtual_columns(table->view, mem, out, out_n);
+    } else if (show_is_history(t)) {
+        const struct history_table *history = history_table_find(t->arg, err);
+
+        if (history == NULL)
+            return ST_REJECT;
+        virtual_columns(&history->view, mem, out, out_n);
     } else if (strcasecmp(t->name, "all") == 0) {
         text_columns((const char *[]){"name", "setting", "description"}, 3, mem, out, out_n);
     } else if (strcasecmp(t->name, "cluster") == 0) {
         table = status_table_by_topic(t->arg != NULL ? t->arg : "");
-        virtual_columns(table != NULL ? table : status_table_by_topic(""), mem, out, out_n);
+        virtual_columns((table != NULL ? table : status_table_by_topic(""))->view, mem, out, out_n);
         for (size_t i = 0; i < *out_n; i++)
             (*out)[i].type = TYPE_TEXT; /* as released */
     } else {

@@ -8,6 +8,8 @@
 
 #include "base/status.h"
 
+struct history_query;
+struct history_sink;
 struct txn_patience;
 
 /* A value for each column, as text. NULL is null. */
@@ -17,6 +19,9 @@ struct status_server {
     enum status (*topic_rows)(void *arg, const char *topic, const struct txn_patience *how,
                               status_row_fn row, void *row_arg, struct err *err);
     void *arg;
+    /* For SHOW HISTORY (sql/sysviews/history_tables.h); may be NULL. */
+    void (*history_rows)(void *arg, const struct history_query *query,
+                         const struct txn_patience *how, const struct history_sink *sink);
 };
 
 #endif

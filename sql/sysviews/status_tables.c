@@ -202,7 +202,7 @@ enum status status_topic_rows(const struct status_server *server, const char *to
     return ST_OK;
 }
 
-static void put_typed_row(void *arg, const char *const *values, size_t n)
+void status_put_typed_row(void *arg, const char *const *values, size_t n)
 {
     struct virtual_rows *out = arg;
     struct datum *row = virtual_row(out);
@@ -229,7 +229,7 @@ static enum status fill_topic(const struct virtual_source *from, struct virtual_
     const struct txn_patience how = {from->env->deadline_mono_ns, from->env->cancel};
 
     ASSERT((t->flags & STATUS_SUPERUSER) == 0); /* every role can read schema meridian */
-    return status_topic_rows(from->env->status, t->topic, &how, put_typed_row, out, err);
+    return status_topic_rows(from->env->status, t->topic, &how, status_put_typed_row, out, err);
 }
 
 /* The server supplies these tables under their own names, although they are not topics. */
@@ -241,7 +241,7 @@ static enum status fill_from_monitor(const struct virtual_source *from, struct v
 
     if (server->topic_rows == NULL)
         return ST_OK;
-    return server->topic_rows(server->arg, out->table->name, &how, put_typed_row, out, err);
+    return server->topic_rows(server->arg, out->table->name, &how, status_put_typed_row, out, err);
 }
 
 static enum status fill_problems(const struct virtual_source *from, struct virtual_rows *out,

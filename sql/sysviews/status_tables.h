@@ -42,4 +42,7 @@ enum status status_topic_rows(const struct status_server *server, const char *to
                               const struct txn_patience *how, status_row_fn row, void *row_arg,
                               struct err *err) MRD_CHECKED;
 
+/* A status_row_fn that appends to a struct virtual_rows, with the types of its table. */
+void status_put_typed_row(void *arg, const char *const *values, size_t n);
+
 #endif

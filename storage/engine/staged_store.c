@@ -137,6 +137,16 @@ static int remove_entry(const char *path, const struct stat *info, int kind, str
     return remove(path);
 }
 
+static int remove_tree(const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    int error = join(dir, name, path);
+
+    if (error == 0 && is_directory(path) && nftw(path, remove_entry, 4, FTW_DEPTH | FTW_PHYS) != 0)
+        error = errno;
+    return error;
+}
+
 enum status staged_store_commit(const char *dir, struct err *err)
 {
     int error = rename_state(dir, STAGED_STORE_DIR, READY_DIR);
@@ -146,11 +156,8 @@ enum status staged_store_commit(const char *dir, struct err *err)
 
 enum status staged_store_discard(const char *dir, struct err *err)
 {
-    char path[PATH_MAX];
-    int error = join(dir, STAGED_STORE_DIR, path);
+    int error = remove_tree(dir, STAGED_STORE_DIR);
 
-    if (error == 0 && is_directory(path) && nftw(path, remove_entry, 4, FTW_DEPTH | FTW_PHYS) != 0)
-        error = errno;
     return error == 0 ? ST_OK : engine_errno(error, STAGED_STORE_DIR, err);
 }
 
@@ -173,6 +180,8 @@ enum status staged_store_settle(const char *dir, struct faults *faults, struct e
         error = durable_file_sync_parent(path); /* a crash may have preceded the commit's sync */
         if (error == 0)
             error = remove_old_files(dir, faults);
+        if (error == 0)
+            error = remove_tree(dir, INCIDENT_HISTORY_DIR);
         if (error == 0)
             error = rename_state(dir, READY_DIR, MOVING_DIR);
     }

@@ -8,8 +8,8 @@
  *     rewrite.ready     The copy is the store. The old files are being removed.
  *     rewrite.moving    The old files are gone. The new ones are being moved up.
  *
- * Every step can be repeated, and every opening of the store settles what a crash has left. Files
- * that are not the store's stay. Thread: the one that holds the directory's lock.
+ * Every step can be repeated, and every opening of the store settles what a crash has left. Other
+ * files stay. Thread: the one that holds the directory's lock.
  */
 #ifndef MRD_STORAGE_ENGINE_STAGED_STORE_H
 #define MRD_STORAGE_ENGINE_STAGED_STORE_H
@@ -18,6 +18,8 @@
 #include "base/status.h"
 
 #define STAGED_STORE_DIR "rewrite.partial"
+/* The server's files in here are plain or sealed like the old store, so they go with it. */
+#define INCIDENT_HISTORY_DIR "incident-history"
 
 /* Makes the copy the store. It must be closed and durable. The old store may still be open, but
  * whatever is written to it from now on is lost. */

@@ -9,8 +9,6 @@ namespace eval console {
 
 proc console::start {} {
     variable build
-    variable here
-    variable browser
     cluster::create -flags {--cache 32MB --disk-reserve 64MB --time-fault %r/fault.%n} \
         -env [list LD_PRELOAD $build/tests/fault/libslowdisk.so SLOWDISK_CONTROL %r/disk.%n]
     tcltest::testConstraint mayMount \
@@ -28,13 +26,18 @@ proc console::start {} {
     cluster::start
     cluster::wait_writable 60000
     start_prometheus
-    set browser [open [list |$here/browser.py [cluster::root]/profile 2>@stderr] r+]
-    fconfigure $browser -buffering line -encoding utf-8
-    browser screen 1440 900 light
+    start_browser
     cluster::wait "node 1 to take logins" 60000 {
         expr {[lindex [web::get 1 /ready --cacert [cluster::root]/ca.crt] 0] == 200}
     }
     browser open https://watcher:secret@[web::address 1]/
+}
+
+proc console::start_browser {} {
+    variable here
+    variable browser [open [list |$here/browser.py [cluster::root]/profile 2>@stderr] r+]
+    fconfigure $browser -buffering line -encoding utf-8
+    browser screen 1440 900 light
 }
 
 # The shipped configuration, with this cluster's addresses and a shorter interval.

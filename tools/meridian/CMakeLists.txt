@@ -9,8 +9,10 @@ target_include_directories(mrd_shell SYSTEM PRIVATE ${PQ_INCLUDE})
 target_link_libraries(mrd_shell PUBLIC meridian_static mrd_base mrd_embedded mrd_local ${EDIT_LIB})
 
 add_executable(meridian main.c backup.c backup_drill.c offline.c timed.c cert.c
-  debug.c archive.c redact.c ../meridiand/config_file.c)
+  debug.c archive.c ../meridiand/config_file.c)
 target_sources(meridian PRIVATE watch.c)
+file(GLOB incident CONFIGURE_DEPENDS incident/*.c)
+target_sources(meridian PRIVATE ${incident})
 target_compile_options(meridian PRIVATE ${MRD_WARNINGS})
 target_link_libraries(meridian PRIVATE mrd_shell mrd_build_info mrd_bench mrd_demo mrd_import mrd_placement_tool mrd_timesvc)
 install(TARGETS meridian COMPONENT programs RUNTIME DESTINATION bin)

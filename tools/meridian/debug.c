@@ -12,14 +12,15 @@
 #include "base/arena.h"
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/redact.h"
 #include "base/units.h"
 #include "tools/build_info/build_info.h"
 #include "tools/client/conninfo.h"
 #include "tools/client/meridian.h"
 #include "tools/embedded/directory.h"
 #include "tools/meridian/archive.h"
+#include "tools/meridian/incident/command.h"
 #include "tools/meridian/password.h"
-#include "tools/meridian/redact.h"
 #include "tools/meridian/where.h"
 #include "tools/meridiand/config_file.h"
 
@@ -31,17 +32,25 @@ enum { LOG_TAIL_BYTES = 16 * 1024 * 1024, TIMEOUT_S = 3 };
 
 static const char usage[] =
     "usage: meridian debug bundle [flags] [URL | DIR]\n"
+    "       meridian debug incident [flags] FROM TO [URL | DIR]\n"
     "\n"
-    "Writes an archive for a bug report: the status tables as each listed node shows them, and\n"
-    "the log and configuration on this machine. It works without a majority. Keys, statement\n"
+    "A bundle is an archive for a bug report: the status tables as each listed node shows them,\n"
+    "and the log and configuration on this machine. It works without a majority. Keys, statement\n"
     "texts, private keys and dumps of pages are left out; names and addresses are not.\n"
+    "\n"
+    "An incident page is one HTML file about a range of the last seven days: the likely cause,\n"
+    "what changed, who was affected, and a timeline of all nodes. FROM and TO are times such as\n"
+    "2026-03-01T14:05 or 14:05 (UTC unless they end in a zone), 30m (that long ago) or now.\n"
     "\n"
     "Commands:\n"
     "  bundle                     Write the archive, and print its name.\n"
+    "  incident                   Write the page, and print its name. Of the flags below, it "
+    "takes\n"
+    "                             --output and those of the connection.\n"
     "\n"
     "Flags:\n"
-    "  -o, --output FILE          Name of the archive, which must not exist (default\n"
-    "                             meridian-debug-TIME.tar.gz).\n"
+    "  -o, --output FILE          Name of the file, which must not exist (default\n"
+    "                             meridian-debug-TIME.tar.gz or meridian-incident-TIME.html).\n"
     "  --log FILE                 Include the last 16MB of this log; may be repeated (default:\n"
     "                             the journal of meridiand.service).\n"
     "  --config FILE              Include the settings of this file; may be repeated (default\n"
@@ -49,15 +58,15 @@ static const char usage[] =
     "  --timeout TIME             Time limit of each query, from 1ms to 1h (default 3s).\n"
     "\n"
     "Connection:\n"
-    "  -h, --host HOST[,HOST...]  Hosts of the nodes. Each one is queried (default 127.0.0.1).\n"
+    "  -h, --host HOST[,HOST...]  Hosts of the nodes. A bundle queries each (default 127.0.0.1).\n"
     "  -p, --port PORT[,PORT...]  SQL ports of the nodes (default 5433).\n"
     "  -U, --user USER            Role to connect as (default $PGUSER, then $USER).\n"
     "\n"
     "URL is meridian://[user@]host:port[,host:port...]/database. Without connection flags it\n"
     "defaults to $MERIDIAN_URL. DIR is an embedded database; its log is included.\n"
     "\n"
-    "Exit codes: 0 the archive is written, and its file summary.txt lists what is missing; 1 it\n"
-    "cannot be written; 2 it is written, but no node answered; 64 invalid flags.\n";
+    "Exit codes: 0 the file is written, and it or its summary.txt lists what is missing; 1 it\n"
+    "cannot be written; 2 no node answered, and only a bundle is written; 64 invalid flags.\n";
 
 /* Each node is asked, because their answers differ when something is wrong. */
 static const struct table {
@@ -102,6 +111,8 @@ struct paths {
 struct bundle {
     struct where where;
     const char *output;
+    bool is_incident;
+    const char *from, *to; /* of an incident */
     int64_t timeout_ns;
     struct paths logs, configs;
     struct arena mem;
@@ -398,8 +409,15 @@ static int make_bundle(struct bundle *b)
     return b->n_answered > 0 ? 0 : EXIT_NO_NODE;
 }
 
+static int run(struct bundle *b)
+{
+    if (b->is_incident)
+        return incident_write(&(struct incident_request){&b->where, b->from, b->to, b->output});
+    return make_bundle(b);
+}
+
 /* The database is not started: if it does not run, the bundle has only its log. */
-static int make_bundle_of_directory(struct bundle *b, const char *path)
+static int run_on_directory(struct bundle *b, const char *path)
 {
     struct embedded_dir *d = NULL;
     struct err err;
@@ -415,7 +433,7 @@ static int make_bundle_of_directory(struct bundle *b, const char *path)
                               .user = b->where.user != NULL ? b->where.user : "postgres",
                               .database = "meridian"};
     *ARRAY_PUSH(&b->logs) = arena_printf(&b->mem, "%s/" EMBEDDED_SUBDIR "/" EMBEDDED_LOG, d->path);
-    rc = make_bundle(b);
+    rc = run(b);
     embedded_dir_close(d);
     return rc;
 }
@@ -433,6 +451,8 @@ static bool parse_flags(struct bundle *b, int argc, char **argv)
     while ((ch = getopt_long(argc, argv, "h:p:U:o:", flags, NULL)) != -1) {
         if (where_take_flag(&b->where, ch, optarg))
             continue;
+        if (b->is_incident && ch != 'o')
+            return false;
         if (ch == 'o')
             b->output = optarg;
         else if (ch == 'L')
@@ -441,6 +461,12 @@ static bool parse_flags(struct bundle *b, int argc, char **argv)
             *ARRAY_PUSH(&b->configs) = optarg;
         else if (ch != 'T' || units_duration(optarg, 0, &b->timeout_ns, &err) != ST_OK)
             return false;
+    }
+    if (b->is_incident && argc - optind < 2)
+        return false;
+    if (b->is_incident) {
+        b->from = argv[optind++];
+        b->to = argv[optind++];
     }
     if (optind < argc)
         b->where.url = argv[optind++];
@@ -458,10 +484,12 @@ int cmd_debug(int argc, char **argv)
         return 0;
     }
     arena_init(&b.mem, 0);
-    if (argc > 1 && strcmp(argv[1], "bundle") == 0 && parse_flags(&b, argc - 1, argv + 1))
+    b.is_incident = argc > 1 && strcmp(argv[1], "incident") == 0;
+    if (argc > 1 && (b.is_incident || strcmp(argv[1], "bundle") == 0) &&
+        parse_flags(&b, argc - 1, argv + 1))
         rc = b.where.url != NULL && embedded_dir_exists(b.where.url)
-                 ? make_bundle_of_directory(&b, b.where.url)
-                 : make_bundle(&b);
+                 ? run_on_directory(&b, b.where.url)
+                 : run(&b);
     else
         (void)fputs(usage, stderr);
     ARRAY_FINI(&b.logs);

@@ -51,7 +51,7 @@ static const struct subcommand subcommands[] = {
     {"placement", "Check, plan and apply placement policies; run failure drills.", cmd_placement},
     {"time", "Show the nodes' clocks and their error bounds.", cmd_time},
     {"group", "Inspect the Paxos groups of a running or stopped node.", cmd_group},
-    {"debug", "Collect status tables, logs and configuration for a bug report.", cmd_debug},
+    {"debug", "Collect an archive for a bug report, or write the page of an incident.", cmd_debug},
     {"backup", "List and verify backups without a cluster; create backup keys.", cmd_backup},
     {"recover", "Save the data of a cluster that has lost its majority for good.", cmd_recover},
     {"store", "Create store keys; encrypt or rewrite the store of a stopped node.", cmd_store},

@@ -526,6 +526,10 @@ static const struct option_def defs[] = {
      "Disk space kept free for a restart. Writes are refused when free space falls to 1.25 times "
      "this size (default: 3/4 of --cache plus 64MB).",
      SIZE(disk_reserve)},
+    {"incident-history", "SIZE",
+     "Disk space for the last seven days of charts, events, problems, statement statistics and "
+     "waits; 0 keeps only a little, in memory (default 400MB).",
+     SIZE(incident_history_bytes)},
     {"history", "TIME",
      "How far back AS OF SYSTEM TIME can read, for tables without a history setting of their own "
      "(default 1h).",
@@ -664,6 +668,7 @@ void options_init(struct options *o)
                           .destinations = destinations_new(),
                           .cache_idle_ns = IDLE_CACHE_DEFAULT_S * (int64_t)NS_PER_S,
                           .disk_reserve = -1,
+                          .incident_history_bytes = 400 << 20,
                           .admission_slots = -1,
                           .max_connections = FRONTEND_CONNECTIONS,
                           .lease_ns = OPTIONS_LEASE_S * (int64_t)NS_PER_S,

@@ -68,6 +68,7 @@ struct options {
     enum page_codec compression;
     int64_t capacity;     /* 0: any */
     int64_t disk_reserve; /* -1: as the engine has it */
+    int64_t incident_history_bytes;
     int64_t checkpoint_ns;
     int64_t drain_ns; /* how long a clean stop lets transactions end */
     int64_t history_ns, slot_history_ns;

@@ -599,7 +599,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .tablets_max = (size_t)o->max_tablets,
                                         .spill_dir = o->data,
                                         .max_connections = o->max_connections,
-                                        .status = {cluster_info_rows, &sv->info},
+                                        .status = {cluster_info_rows, &sv->info, cluster_history},
                                         .cluster_change = cluster_change,
                                         .cluster_info_arg = &sv->info,
                                         .topology = &sv->topology,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_time.h"
 
@@ -106,6 +107,7 @@ enum status async_op_wait(struct async_op *a, const struct txn *t, struct err *e
 
         if (st != ST_OK)
             return st;
+        wait_state_set(a->op.rq.kind == REQUEST_STAGE ? WAIT_COMMIT : WAIT_REMOTE);
         space_sleep(t->s, &a->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
         time_span_end(wait, a->op.rq.kind == REQUEST_STAGE ? TIME_REPLICATION : TIME_REMOTE);
     }

@@ -7,6 +7,7 @@
 #include "base/heap.h"
 #include "base/mutant.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_time.h"
 #include "txn/rpc/route_fetch.h"
@@ -218,6 +219,7 @@ static void sleep_briefly(struct fan_out *f)
 {
     struct time_span wait = time_span_begin();
 
+    wait_state_set(WAIT_REMOTE);
     space_sleep(f->s, &f->group->waker, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
     time_span_end(wait, TIME_REMOTE);
 }

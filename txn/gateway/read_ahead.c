@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/gateway/txn_fan_out.h"
 #include "txn/rpc/route_fetch.h"
 #include "txn/space_int.h"
@@ -282,6 +283,7 @@ static bool lane_join(struct lane *l, const struct txn *t)
 
         if (is_given_up(t))
             return false;
+        wait_state_set(l->here ? WAIT_RUNNING : WAIT_REMOTE);
         space_sleep(t->s, &l->over, CANCEL_POLL_MS * (int64_t)NS_PER_MS);
         if (!l->here)
             time_span_end(wait, TIME_REMOTE);

@@ -847,7 +847,7 @@ static void sleep_watched(struct op *op)
     tell_wait(op);
     if (op->phase == OP_OVER)
         return;
-    from = space_mono(op->s);
+    from = op_begin_sleep(op);
     space_sleep(op->s, op->phase == OP_CALLED ? &op->reply->waker : &op->task.waker, next_look(op));
     op_account_sleep(op, from);
 }

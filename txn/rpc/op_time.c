@@ -2,6 +2,7 @@
 
 #include "base/reason.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/request_kinds.h"
 #include "txn/space_int.h"
@@ -42,12 +43,17 @@ static bool acquires_locks(const struct request *rq)
            (request_kind_has(rq->kind, KIND_READS) && rq->mode != 0);
 }
 
+/* The leader has answered an earlier call with "still waiting". */
+static bool has_been_parked(const struct op *op)
+{
+    return op->n_calls > 1 && op->alone_since > op->waits_since;
+}
+
 static void account_call(const struct op *op, int64_t from, int64_t to)
 {
     int64_t rtt = space_rtt_ns(op->s, op->called);
     int64_t served = op->called_mono + (rtt > 0 ? rtt : 0);
-    /* The leader has answered an earlier call with "still waiting". */
-    bool was_parked = op->n_calls > 1 && op->alone_since > op->waits_since;
+    bool was_parked = has_been_parked(op);
 
     if (op->rq.kind == REQUEST_COMMIT && !was_parked) {
         account_until(TIME_REMOTE, &from, to, served);
@@ -60,10 +66,30 @@ static void account_call(const struct op *op, int64_t from, int64_t to)
     }
 }
 
+static enum wait_kind wait_of(const struct op *op)
+{
+    if (op->phase == OP_PARKED)
+        return WAIT_LOCK;
+    if (op->phase != OP_CALLED)
+        return WAIT_LEADER;
+    if (op->reply->here)
+        return WAIT_COMMIT;
+    if (has_been_parked(op))
+        return WAIT_LOCK;
+    return op->rq.kind == REQUEST_COMMIT ? WAIT_COMMIT : WAIT_REMOTE;
+}
+
+int64_t op_begin_sleep(const struct op *op)
+{
+    wait_state_set(wait_of(op));
+    return space_mono(op->s);
+}
+
 void op_account_sleep(const struct op *op, int64_t from_mono)
 {
     int64_t now;
 
+    wait_state_set(WAIT_RUNNING);
     if (op->s->o.hand != NULL) /* simulated time belongs to no thread */
         return;
     now = space_mono(op->s);

@@ -19,6 +19,8 @@ enum status txn_check_patience(const struct txn_space *s, const struct txn_patie
 /* Fails if the operation is cancelled, or its deadline or lock timeout has passed. */
 enum status op_check_wanted(const struct op *op, int64_t now, struct err *err) MRD_CHECKED;
 
+/* Publishes what the operation is about to wait for (base/wait_state.h), and returns the time. */
+int64_t op_begin_sleep(const struct op *op);
 /* Accounts a sleep of the operation that began at from_mono and has just ended. */
 void op_account_sleep(const struct op *op, int64_t from_mono);
 /* Accounts the time in which the operation has just sent a request to another node. */

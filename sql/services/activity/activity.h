@@ -18,6 +18,7 @@
 struct activities; /* the sessions of one node */
 struct activity;   /* one of them */
 struct trace_store;
+struct wait_state;
 
 enum {
     ACTIVITY_STATEMENT_MAX = 1023, /* bytes of a statement; the rest is cut off */
@@ -68,6 +69,7 @@ struct activity_options {
     void *session;
     void (*end)(void *end_arg); /* the session ends; NULL: it cannot be told to */
     void *end_arg;
+    const struct wait_state *wait; /* borrowed; NULL: the session is not sampled */
 };
 struct activity *activity_open(struct activities *as, const struct activity_options *opts);
 void activity_close(struct activity *a); /* none of its callbacks runs afterwards */

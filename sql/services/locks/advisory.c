@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
 #include "txn/admin/shown.h"
@@ -434,6 +435,7 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
     struct time_span wait = time_span_begin();
 
     w->nap = w->nap == 0 ? NAP_MIN_NS : w->nap < NAP_MAX_NS ? 2 * w->nap : w->nap;
+    wait_state_set(WAIT_LOCK);
     mono_sleep_until(mono_now() + w->nap);
     time_span_end_lock_wait(wait, how->holder != NULL ? *how->holder : 0);
     if (how->lock_timeout_ns > 0 && mono_now() - w->since >= how->lock_timeout_ns)

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/time_account.h"
+#include "base/wait_state.h"
 
 #define MS(n) ((int64_t)(n)*NS_PER_MS)
 
@@ -160,6 +161,8 @@ void conflict_throttle_enter(struct conflict_throttle *t, struct throttle_turn *
     append(&e->waiting, turn);
     dispatch_locked(e, span.start_mono);
     waits = turn->state == TURN_WAITING;
+    if (waits)
+        wait_state_set(WAIT_ADMISSION);
     wait_locked(e, turn, cancel, deadline);
     turn->wake = NULL;
     pthread_mutex_unlock(&e->mu);

@@ -2,7 +2,7 @@
 import { groupBy, num } from './api.js';
 import { el, fill, themeColor } from './dom.js';
 import * as format from './format.js';
-import { INTERVAL_MS, perSecond, samples, timeOf, timeWindow } from './history.js';
+import { perSecond, range, samples, stepMs, timeOf, timeWindow } from './history.js';
 import { card, legendItem, panel } from './widgets.js';
 
 /**
@@ -17,6 +17,8 @@ import { card, legendItem, panel } from './widgets.js';
  */
 
 const SERIES_COLORS = 9;
+const DAY_MS = 86400000;
+const TICK_MINUTES = [0.25, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 240, 360, 720, 1440, 2880];
 
 /** @param {number} index */
 export function seriesColor(index) {
@@ -77,10 +79,11 @@ export const latency = {
  */
 export function timeTicks(from, to, pixels) {
   const least = (to - from) / Math.max(1, pixels / 80);
-  const step = [15, 30, 60, 120, 300, 600].map(s => s * 1000).find(ms => ms >= least) || 1200000;
+  const step = TICK_MINUTES.map(minutes => minutes * 60000).find(ms => ms >= least) || 4 * DAY_MS;
   const ticks = [];
   for (let v = Math.ceil(from / step) * step; v <= to; v += step) {
-    ticks.push({ v, label: format.clock(v).slice(0, step < 60000 ? 8 : 5) });
+    const time = format.clock(v).slice(0, step < 60000 ? 8 : 5);
+    ticks.push({ v, label: v % DAY_MS === 0 ? format.day(v) : time });
   }
   return ticks;
 }
@@ -93,14 +96,15 @@ export function timeTicks(from, to, pixels) {
 function pointsOf(rows, series) {
   const byTime = new Map([...groupBy(rows, 'time').values()].map(at => [timeOf(at[0]), at]));
   const points = [];
+  const step = stepMs();
   const last = timeOf(rows[rows.length - 1]);
-  for (let time = timeOf(rows[0]); time <= last; time += INTERVAL_MS) {
+  for (let time = timeOf(rows[0]); time <= last; time += step) {
     const at = byTime.get(time);
     const values = series.map(one => (at ? one.value(at) : NaN));
     points.push([time, ...values.map(value => (Number.isFinite(value) ? value : null))]);
   }
   // The newest interval may still lack the samples of some nodes.
-  const [before, newest] = [last - INTERVAL_MS, last].map(time => (byTime.get(time) || []).length);
+  const [before, newest] = [last - step, last].map(time => (byTime.get(time) || []).length);
   return newest < before ? points.slice(0, -1) : points;
 }
 
@@ -157,7 +161,7 @@ export function chartPanel(spec) {
     const describe = ([time, ...values]) => fill(legend,
       series.map((one, i) => legendItem(seriesColor(i), one.label,
         el('b', spec.format(values[i] === null ? NaN : Number(values[i]))))),
-      el('span.legend-time', `${format.clock(Number(time))} UTC`));
+      el('span.legend-time', `${format.dateAndClock(Number(time))} UTC`));
     const describeNewest = () => describe(file[file.length - 1]);
     const options = {
       ...appearance(spec, series),
@@ -174,8 +178,14 @@ export function chartPanel(spec) {
   return {
     ...panel(root, async () => {
       const rows = await samples.load();
-      if (rows.length === 0) fill(legend, 'The first sample follows within a few seconds.');
-      else if (root.isConnected) draw(rows);
+      plot.style.visibility = rows.length === 0 ? 'hidden' : '';
+      if (rows.length === 0) {
+        fill(legend, range.fixed ? 'No node has samples of this range.'
+          : 'The first sample follows within a few seconds.');
+      } else if (root.isConnected) {
+        draw(rows);
+      }
+      return samples.hiddenGaps();
     }),
     dispose: () => graph && graph.destroy(),
   };

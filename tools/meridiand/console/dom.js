@@ -72,6 +72,7 @@ const ICONS = {
   backups: 'M3 5h18v4H3zM5 9v10h14V9M10 13h4',
   imports: 'M12 3v12M7 10l5 5l5-5M4 16v4h16v-4',
   events: 'M9 6h11M9 12h11M9 18h11M4.5 6h.01M4.5 12h.01M4.5 18h.01',
+  history: 'M3.5 12a8.5 8.5 0 1 0 3-6.5L3.5 8M3.5 3.5V8H8M12 8v4l3 2',
   ok: `${CIRCLE}M8 12.5l3 3l5-6`,
   warning: 'M12 4L2.5 20h19zM12 10v4M12 17h.01',
   critical: `${CIRCLE}M12 7.5v5M12 16h.01`,

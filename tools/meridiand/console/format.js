@@ -80,6 +80,23 @@ export function clock(ms) {
 }
 
 /**
+ * Returns the day in UTC, such as "Mar 1".
+ * @param {number} ms
+ */
+export function day(ms) {
+  return new Date(ms).toLocaleDateString('en-US',
+    { month: 'short', day: 'numeric', timeZone: 'UTC' });
+}
+
+/**
+ * Returns the time of day, after its day unless that is today.
+ * @param {number} ms
+ */
+export function dateAndClock(ms) {
+  return day(ms) === day(now()) ? clock(ms) : `${day(ms)} ${clock(ms)}`;
+}
+
+/**
  * @param {number} n
  * @param {string} noun
  */

@@ -2,9 +2,10 @@
 import { Unreachable, groupBy, load } from './api.js';
 import { byId, el, fill, icon, withAttributes } from './dom.js';
 import { plural } from './format.js';
-import { INTERVAL_MS, range } from './history.js';
+import { INTERVAL_MS } from './history.js';
 import { eventsPage } from './page_events.js';
 import { heatPage } from './page_heat.js';
+import { historyPage } from './page_history.js';
 import { backupsPage, importsPage, jobsPage } from './page_jobs.js';
 import { metricsPage } from './page_metrics.js';
 import { nodesPage } from './page_nodes.js';
@@ -13,21 +14,18 @@ import { overviewPage } from './page_overview.js';
 import { sessionsPage } from './page_sessions.js';
 import { statementsPage } from './page_statements.js';
 import { tracesPage } from './page_traces.js';
-import { badge, segmented } from './widgets.js';
+import { timePicker } from './time_picker.js';
+import { badge } from './widgets.js';
 
 const PAGES = [overviewPage, nodesPage, metricsPage, heatPage, statementsPage, tracesPage,
-  sessionsPage, objectivesPage, jobsPage, backupsPage, importsPage, eventsPage];
-const RANGE_MINUTES = [10, 30, 60];
+  sessionsPage, objectivesPage, jobsPage, backupsPage, importsPage, eventsPage, historyPage];
 const REFRESH_MS = INTERVAL_MS / 2;
 
 /** @type {import('./widgets.js').Panel[]} */
 let panels = [];
 const systemDark = matchMedia('(prefers-color-scheme: dark)');
 const status = withAttributes(el('a.status'), { href: '#/overview' });
-const rangeChoice = segmented(RANGE_MINUTES.map(minutes => `${minutes} min`), 0, index => {
-  range.minutes = RANGE_MINUTES[index];
-  refresh();
-});
+const rangeChoice = timePicker(refresh);
 const links = PAGES.map(
   page => withAttributes(el('a', icon(page.id), page.title), { href: `#/${page.id}` }));
 

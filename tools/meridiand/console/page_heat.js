@@ -3,7 +3,7 @@ import { load, num } from './api.js';
 import { timeTicks } from './chart.js';
 import { el, fill, themeColor, withAttributes } from './dom.js';
 import * as format from './format.js';
-import { INTERVAL_MS, samples, tabletLoad, timeOf, timeWindow } from './history.js';
+import { samples, stepMs, tabletLoad, timeOf, timeWindow } from './history.js';
 import { card, panel, segmented, tablePanel } from './widgets.js';
 
 /**
@@ -11,6 +11,7 @@ import { card, panel, segmented, tablePanel } from './widgets.js';
  * @typedef {object} Grid
  * @property {Row[]} tablets
  * @property {number} start The time of the first column.
+ * @property {number} step The time between columns.
  * @property {number} columns
  * @property {Float32Array} cells Keys per second, row after row.
  * @property {number} peak
@@ -39,18 +40,19 @@ function spanOf(tablet) {
  * @returns {Grid}
  */
 function gridOf(tablets, loads, [start, end], columnsToAdd) {
-  const columns = Math.round((end - start) / INTERVAL_MS) + 1;
+  const step = stepMs();
+  const columns = Math.round((end - start) / step) + 1;
   const cells = new Float32Array(tablets.length * columns);
   const rowOf = new Map(tablets.map((tablet, i) => [tablet.tablet_id, i]));
   let peak = 1;
   for (const sample of loads) {
     const row = rowOf.get(sample.tablet_id);
-    const column = Math.round((timeOf(sample) - start) / INTERVAL_MS);
+    const column = Math.round((timeOf(sample) - start) / step);
     if (row === undefined || column < 0 || column >= columns) continue;
     for (const name of columnsToAdd) cells[row * columns + column] += num(sample, name);
     peak = Math.max(peak, cells[row * columns + column]);
   }
-  return { tablets, start, columns, cells, peak };
+  return { tablets, start, step, columns, cells, peak };
 }
 
 /**
@@ -112,10 +114,10 @@ class HeatMap {
 
   /** @param {Grid} grid */
   show(grid) {
-    const { tablets, start, columns } = grid;
+    const { tablets, start, step, columns } = grid;
     const height = Math.min(HEIGHT_MAX, 36 * tablets.length);
     const every = Math.ceil(LABEL_HEIGHT * tablets.length / height);
-    const span = columns * INTERVAL_MS;
+    const span = columns * step;
     this.canvas.style.height = `${height}px`;
     paint(this.canvas, grid);
     fill(this.keys, tablets.map((tablet, i) => i % every === 0 &&
@@ -131,12 +133,12 @@ class HeatMap {
    * @param {Grid} grid
    * @param {PointerEvent} event
    */
-  describe({ tablets, start, columns, cells }, event) {
+  describe({ tablets, start, step, columns, cells }, event) {
     const row = Math.floor(event.offsetY / this.canvas.clientHeight * tablets.length);
     const column = Math.floor(event.offsetX / this.canvas.clientWidth * columns);
     if (!tablets[row] || column < 0 || column >= columns) return;
     fill(this.pointed, `Tablet ${tablets[row].tablet_id}, ${spanOf(tablets[row])}, at ` +
-      `${format.clock(start + column * INTERVAL_MS)}: `,
+      `${format.dateAndClock(start + column * step)}: `,
     el('b', `${format.integer(cells[row * columns + column])} keys/s`));
   }
 }
@@ -152,6 +154,7 @@ function heatPanel() {
     const [tablets, loads, history] =
       await Promise.all([load('tablets'), tabletLoad.load(), samples.load()]);
     map.show(gridOf(tablets.rows, loads, timeWindow(history), kind.columns));
+    return tabletLoad.hiddenGaps();
   });
   return heat;
 }

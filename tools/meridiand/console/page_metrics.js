@@ -1,4 +1,4 @@
-// Charts of the last hour.
+// Charts of the chosen time range.
 import { num } from './api.js';
 import { byNode, chartPanel, latency, throughput, totalRate } from './chart.js';
 import * as format from './format.js';

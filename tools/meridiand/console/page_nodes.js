@@ -2,7 +2,7 @@
 import { groupBy, load, num, sum } from './api.js';
 import { el, fill } from './dom.js';
 import * as format from './format.js';
-import { latestByNode, perSecond, samples } from './history.js';
+import { latestByNode, perSecond } from './history.js';
 import { badge, card, meter, panel } from './widgets.js';
 
 /** @typedef {import('./api.js').Row} Row */
@@ -54,9 +54,8 @@ function nodeTile(node, sample, version) {
 function regionsPanel() {
   const regions = el('div.regions');
   return panel(el('section', regions), async () => {
-    const [nodes, versions, history] =
-      await Promise.all([load('nodes'), load('version'), samples.load()]);
-    const latest = latestByNode(history);
+    const [nodes, versions, latest] =
+      await Promise.all([load('nodes'), load('version'), latestByNode()]);
     /** @param {Row} node */
     const tileOf = node =>
       nodeTile(node, latest.get(node.node), versions.rows.find(row => row.node === node.node));

@@ -3,7 +3,7 @@ import { groupBy, load, num, sum } from './api.js';
 import { chartPanel, highest, latency, throughput, totalRate } from './chart.js';
 import { el, fill, icon, withAttributes } from './dom.js';
 import * as format from './format.js';
-import { latestByNode, samples } from './history.js';
+import { latestByNode } from './history.js';
 import { clockBound, diskUsage, nodeState } from './page_nodes.js';
 import { runbook } from './runbook.js';
 import { DataTable, badge, card, panel } from './widgets.js';
@@ -84,8 +84,8 @@ function tile(label, value, note) {
 function summaryPanel() {
   const tiles = el('div.tiles');
   return panel(el('section', tiles), async () => {
-    const [{ rows: nodes }, history] = await Promise.all([load('nodes'), samples.load()]);
-    const latest = [...latestByNode(history).values()];
+    const [{ rows: nodes }, byNode] = await Promise.all([load('nodes'), latestByNode()]);
+    const latest = [...byNode.values()];
     const up = nodes.filter(node => node.state === 'up' || node.state === 'draining');
     fill(tiles,
       tile('Nodes up', `${up.length} / ${nodes.length}`,
@@ -116,8 +116,7 @@ function nodesPanel() {
   ], 'No nodes.');
   const link = withAttributes(el('a', 'By region'), { href: '#/nodes' });
   return panel(card('Nodes', link, table.root), async () => {
-    const [{ rows }, history] = await Promise.all([load('nodes'), samples.load()]);
-    const latest = latestByNode(history);
+    const [{ rows }, latest] = await Promise.all([load('nodes'), latestByNode()]);
     table.show(rows.map(row => ({ ...latest.get(row.node), ...row }))
       .sort((a, b) => a.region.localeCompare(b.region) || num(a, 'node') - num(b, 'node')));
   });

@@ -7,7 +7,9 @@
 #include "tools/meridiand/http/api_table.h"
 
 enum { NAME_MAX_BYTES = 63, STATEMENT_SIZE = NAME_MAX_BYTES + 32 };
+enum { HISTORY_S = 10 }; /* after which a part is returned; the console waits for 15 */
 
+static const char history_prefix[] = "history/";
 static const char application_name[] = "meridian http";
 /* Without a majority, SHOW waits a second for the catalog and another for silent nodes. */
 static const char statement_timeout[] = "3s";
@@ -117,17 +119,76 @@ static bool run_report(struct monitor *monitor, const char *name, int64_t since_
     return true;
 }
 
+/* Keeps *io_us if the parameter is absent. */
+static bool parse_milliseconds(const char *name, const char *text, int64_t *io_us, struct err *err)
+{
+    int64_t ms;
+
+    if (text == NULL)
+        return true;
+    if (units_number(name, text, 0, INT64_MAX / NS_PER_MS, &ms, err) != ST_OK)
+        return false;
+    *io_us = ms * (NS_PER_MS / NS_PER_US);
+    return true;
+}
+
+struct history_result {
+    struct api_table *table;
+    const struct virtual_table *shape;
+};
+
+static void on_history_row(void *arg, const char *const *values, size_t n)
+{
+    const struct history_result *r = arg;
+
+    (void)n;
+    api_table_add_texts(r->table, r->shape, values);
+}
+
+static void on_history_warning(void *arg, const char *text)
+{
+    const struct history_result *r = arg;
+
+    api_table_add_warning(r->table, text);
+}
+
+/* Every caller is a member of pg_monitor, and so may see the rows of all roles. */
+static enum http_status fill_history(struct monitor *monitor, const struct http_request *request,
+                                     const char *name, struct api_table *table, struct err *err)
+{
+    struct history_query q = {.table = history_table_find(name, err), .to_us = wall_clock_us()};
+    struct history_result result = {.table = table};
+
+    if (q.table == NULL)
+        return HTTP_NOT_FOUND;
+    if (!parse_milliseconds("until", request->until, &q.to_us, err))
+        return HTTP_BAD_REQUEST;
+    q.from_us = q.to_us - 3600 * (int64_t)(NS_PER_S / NS_PER_US);
+    if (!parse_milliseconds("since", request->since, &q.from_us, err) ||
+        !parse_milliseconds("step", request->step, &q.step_us, err))
+        return HTTP_BAD_REQUEST;
+    result.shape = &q.table->view;
+    for (size_t i = 0; i < result.shape->n_columns; i++)
+        api_table_add_column(table, result.shape->columns[i].name, result.shape->columns[i].type);
+    monitor_history(
+        monitor, &q,
+        &(struct txn_patience){.deadline_mono_ns = mono_now() + HISTORY_S * (int64_t)NS_PER_S},
+        &(struct history_sink){on_history_row, on_history_warning, &result});
+    return HTTP_OK;
+}
+
 static enum http_status fill(const struct http_node *node, const struct http_caller *caller,
                              const struct http_request *request, const char *name,
                              struct api_table *table, struct err *err)
 {
     char statement[STATEMENT_SIZE];
-    int64_t since_ms = 0;
+    int64_t since_us = 0;
 
-    if (request->since != NULL &&
-        units_number("since", request->since, 0, INT64_MAX / NS_PER_MS, &since_ms, err) != ST_OK)
+    if (strncmp(name, history_prefix, strlen(history_prefix)) == 0)
+        return fill_history(node->monitor, request, name + strlen(history_prefix), table, err);
+    if (!parse_milliseconds("since", request->since, &since_us, err))
         return HTTP_BAD_REQUEST;
-    if (run_report(node->monitor, name, since_ms * (NS_PER_MS / NS_PER_US), table))
+    if (run_report(node->monitor, name, since_us, table))
         return HTTP_OK;
     if (!statement_for(name, statement)) {
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "the API has no such table");

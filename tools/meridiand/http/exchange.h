@@ -20,11 +20,11 @@ struct http_node { /* all borrowed */
 
 struct http_request {
     const char *path;
-    const char *host;            /* the Host header, or NULL */
-    const char *since;           /* the query parameter, or NULL */
-    const char *user, *password; /* of basic authentication, or NULL */
-    const char *token;           /* of bearer authentication, or NULL */
-    const char *client;          /* address, for the log */
+    const char *host;                 /* the Host header, or NULL */
+    const char *since, *until, *step; /* query parameters, or NULL */
+    const char *user, *password;      /* of basic authentication, or NULL */
+    const char *token;                /* of bearer authentication, or NULL */
+    const char *client;               /* address, for the log */
     const struct sockaddr_storage *address;
     const struct tls_identity *certificate; /* a valid one of --tls-ca, or NULL */
 };

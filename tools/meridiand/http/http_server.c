@@ -84,6 +84,8 @@ static void answer(struct http_server *s, struct MHD_Connection *c, const char *
                       .path = path,
                       .host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host"),
                       .since = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "since"),
+                      .until = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "until"),
+                      .step = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "step"),
                       .user = user,
                       .password = password,
                       .client = client,

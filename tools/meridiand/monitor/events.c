@@ -15,6 +15,7 @@ struct event {
 struct events {
     struct logger *log;
     node_id node;
+    struct timeline *timeline;
     pthread_mutex_t mu; /* a leaf; guards what follows */
     uint64_t n;         /* events so far */
     struct event ring[EVENTS_MAX];
@@ -22,13 +23,16 @@ struct events {
 
 static void record(void *arg, enum log_level level, const char *name, struct bytes fields)
 {
-    struct event event = {.time_us = wall_clock_us(), .level = level, .name = xstrdup(name)};
     struct events *e = arg;
-    struct event *slot;
+    struct event event, *slot;
 
     /* After a checksum error the engine's messages contain the bytes of the page. */
     if (strcmp(name, "engine.wiredtiger") == 0)
         fields = bytes_str("message=\"withheld, because it may contain rows; see the node's log\"");
+    timeline_offer(e->timeline, level, name, fields);
+    if (level > LOG_WARN)
+        return;
+    event = (struct event){.time_us = wall_clock_us(), .level = level, .name = xstrdup(name)};
     event.fields = xcalloc(1, fields.len + 1);
     if (fields.len > 0)
         memcpy(event.fields, fields.ptr, fields.len);
@@ -46,6 +50,7 @@ struct events *events_new(struct logger *log, node_id node)
 
     e->log = log;
     e->node = node;
+    e->timeline = timeline_new(node);
     pthread_mutex_init(&e->mu, NULL);
     if (log != NULL)
         log_set_tap(log, (struct log_tap){record, e});
@@ -62,8 +67,14 @@ void events_free(struct events *e)
         free(e->ring[i].name);
         free(e->ring[i].fields);
     }
+    timeline_free(e->timeline);
     pthread_mutex_destroy(&e->mu);
     free(e);
+}
+
+struct timeline *events_timeline(struct events *e)
+{
+    return e->timeline;
 }
 
 void events_rows(struct events *e, int64_t since_us, struct text_rows *out)

@@ -6,7 +6,8 @@
 #include "base/clock.h"
 #include "base/metrics_view.h"
 
-/* The columns of a sample after its time and node. Counts are those of one interval. */
+/* The columns of a sample (sql/sysviews/history_tables.c) after its time and node. Counts are
+ * those of one interval. */
 enum series {
     INTERVAL_US,
     STATEMENTS,
@@ -34,51 +35,9 @@ enum series {
     WATCH_LAG_US,
     WATCH_CATCH_UP_LAG_US,
     SLOT_LAG_US,
-    N_SERIES
+    WAITS_S, /* a count for each enum wait_kind */
+    N_SERIES = WAITS_S + WAIT_KINDS
 };
-
-static const struct virtual_column sample_columns[] = {
-    {"time", TYPE_TIMESTAMPTZ},
-    {"node", TYPE_INT8},
-    {"interval_us", TYPE_INT8},
-    {"statements", TYPE_INT8},
-    {"errors", TYPE_INT8},
-    {"retries", TYPE_INT8},
-    {"commits", TYPE_INT8},
-    {"lock_waits", TYPE_INT8},
-    {"cpu_us", TYPE_INT8},
-    {"log_syncs", TYPE_INT8},
-    {"log_sync_us", TYPE_INT8},
-    {"statement_p50_us", TYPE_INT8},
-    {"statement_p99_us", TYPE_INT8},
-    {"commit_wait_p99_us", TYPE_INT8},
-    {"log_sync_p99_us", TYPE_INT8},
-    {"clock_bound_us", TYPE_INT8},
-    {"sessions", TYPE_INT8},
-    {"resident_bytes", TYPE_INT8},
-    {"disk_free_bytes", TYPE_INT8},
-    {"disk_size_bytes", TYPE_INT8},
-    {"cache_hits", TYPE_INT8},
-    {"cache_misses", TYPE_INT8},
-    {"cache_wait_p99_us", TYPE_INT8},
-    {"stream_lag_p99_us", TYPE_INT8},
-    {"watch_lag_us", TYPE_INT8},
-    {"watch_catch_up_lag_us", TYPE_INT8},
-    {"slot_lag_us", TYPE_INT8},
-};
-_Static_assert(sizeof sample_columns / sizeof *sample_columns == 2 + N_SERIES, "one per series");
-
-static const struct virtual_column tablet_load_columns[] = {
-    {"time", TYPE_TIMESTAMPTZ}, {"node", TYPE_INT8},         {"tablet_id", TYPE_INT8},
-    {"reads_per_s", TYPE_INT8}, {"writes_per_s", TYPE_INT8},
-};
-
-const struct virtual_table history_samples_table = {
-    .name = "samples", .columns = sample_columns, .n_columns = 2 + N_SERIES};
-const struct virtual_table history_tablet_load_table = {.name = "tablet_load",
-                                                        .columns = tablet_load_columns,
-                                                        .n_columns = sizeof tablet_load_columns /
-                                                                     sizeof *tablet_load_columns};
 
 enum { SYNC_MEAN_SAMPLES = 3 };
 
@@ -108,6 +67,7 @@ struct history *history_new(struct metrics *metrics, node_id node)
 {
     struct history *h = xcalloc(1, sizeof *h);
 
+    ASSERT(history_tables[HISTORY_OF_SAMPLES].view.n_columns == 2 + N_SERIES);
     h->metrics = metrics;
     h->node = node;
     pthread_mutex_init(&h->mu, NULL);
@@ -207,7 +167,8 @@ static void measure_lags(struct history *h, int64_t values[static N_SERIES])
         lag_us(h, "meridian_replication_slots", "meridian_replication_slot_lag_ns");
 }
 
-void history_add(struct history *h, int64_t time_us, const struct readings *r)
+void history_add(struct history *h, int64_t time_us, const struct readings *r,
+                 const int64_t waits[static WAIT_KINDS])
 {
     int64_t bound_ns = metrics_value(h->metrics, "meridian_clock_bound_ns");
     struct sample s = {.time_us = time_us, .n_busiest = r->n_busiest};
@@ -223,6 +184,7 @@ void history_add(struct history *h, int64_t time_us, const struct readings *r)
     }
     s.values[CLOCK_BOUND_US] = bound_ns < 0 ? -1 : bound_ns / NS_PER_US;
     s.values[SESSIONS] = metrics_value(h->metrics, "meridian_pg_sessions");
+    memcpy(&s.values[WAITS_S], waits, WAIT_KINDS * sizeof *waits);
     s.values[RESIDENT_BYTES] = r->resident_bytes;
     s.values[DISK_FREE_BYTES] = r->disk_free;
     s.values[DISK_SIZE_BYTES] = r->disk_size;
@@ -255,35 +217,45 @@ int64_t history_mean_sync_ns(struct history *h)
     return syncs == 0 ? 0 : us / syncs * NS_PER_US;
 }
 
-void history_sample_rows(struct history *h, int64_t since_us, struct text_rows *out)
+static void put_sample(const struct history *h, const struct sample *s, struct text_rows *out)
 {
-    pthread_mutex_lock(&h->mu);
-    for (uint64_t i = first_of_last_locked(h, HISTORY_SAMPLES); i < h->n; i++) {
-        const struct sample *s = &h->ring[i % HISTORY_SAMPLES];
+    text_rows_put_number(out, s->time_us);
+    text_rows_put_number(out, h->node);
+    for (size_t k = 0; k < N_SERIES; k++)
+        text_rows_put_number(out, s->values[k]);
+}
 
-        if (s->time_us <= since_us)
-            continue;
+static void put_tablet_load(const struct history *h, const struct sample *s, struct text_rows *out)
+{
+    for (size_t k = 0; k < s->n_busiest; k++) {
         text_rows_put_number(out, s->time_us);
         text_rows_put_number(out, h->node);
-        for (size_t k = 0; k < N_SERIES; k++)
-            text_rows_put_number(out, s->values[k]);
+        text_rows_put_number(out, (int64_t)s->busiest[k].tablet);
+        text_rows_put_number(out, (int64_t)s->busiest[k].reads);
+        text_rows_put_number(out, (int64_t)s->busiest[k].writes);
+    }
+}
+
+static void put_rows(struct history *h, enum history_kind kind, uint64_t n_last, int64_t since_us,
+                     struct text_rows *out)
+{
+    pthread_mutex_lock(&h->mu);
+    for (uint64_t i = first_of_last_locked(h, n_last); i < h->n; i++) {
+        const struct sample *s = &h->ring[i % HISTORY_SAMPLES];
+
+        if (s->time_us > since_us)
+            (kind == HISTORY_OF_SAMPLES ? put_sample : put_tablet_load)(h, s, out);
     }
     pthread_mutex_unlock(&h->mu);
 }
 
-void history_tablet_load_rows(struct history *h, int64_t since_us, struct text_rows *out)
+void history_rows(struct history *h, enum history_kind kind, int64_t since_us,
+                  struct text_rows *out)
 {
-    pthread_mutex_lock(&h->mu);
-    for (uint64_t i = first_of_last_locked(h, HISTORY_SAMPLES); i < h->n; i++) {
-        const struct sample *s = &h->ring[i % HISTORY_SAMPLES];
+    put_rows(h, kind, HISTORY_SAMPLES, since_us, out);
+}
 
-        for (size_t k = 0; s->time_us > since_us && k < s->n_busiest; k++) {
-            text_rows_put_number(out, s->time_us);
-            text_rows_put_number(out, h->node);
-            text_rows_put_number(out, (int64_t)s->busiest[k].tablet);
-            text_rows_put_number(out, (int64_t)s->busiest[k].reads);
-            text_rows_put_number(out, (int64_t)s->busiest[k].writes);
-        }
-    }
-    pthread_mutex_unlock(&h->mu);
+void history_newest_rows(struct history *h, enum history_kind kind, struct text_rows *out)
+{
+    put_rows(h, kind, 1, 0, out);
 }

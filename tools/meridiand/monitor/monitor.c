@@ -8,6 +8,8 @@
 #include "sql/services/monitoring.h"
 #include "sql/session/audit_stream.h"
 #include "sql/sysviews/virtual_imports.h"
+#include "tools/meridiand/journal/query.h"
+#include "tools/meridiand/journal/recorder.h"
 #include "tools/meridiand/monitor/history.h"
 #include "tools/meridiand/monitor/objective_watch.h"
 #include "tools/meridiand/monitor/problems.h"
@@ -19,13 +21,18 @@ enum { CATALOG_WAIT_MS = 1000, IMPORTS_WAIT_MS = 1500 };
 enum report_kind { REPORT_PROBLEMS, REPORT_EVENTS, REPORT_SAMPLES, REPORT_TABLET_LOAD };
 enum { N_REPORT_KINDS = REPORT_TABLET_LOAD + 1 };
 
+/* Releases without a journal know no such report, and give an empty answer. */
+static const uint8_t journal_question[] = {MONITOR_QUESTION, 0x40};
+
 struct monitor {
     struct monitor_options o;
     struct history *history;
     struct problems *problems;
     struct objective_watch *objectives;
+    struct recorder *recorder;
     struct rounds rounds;
     bool stopping; /* atomic */
+    atomic_bool query_turn_is_taken;
 
     /* Owner: the thread of the rounds. */
     struct job_watch jobs;
@@ -44,6 +51,8 @@ struct monitor *monitor_new(const struct monitor_options *options)
     m->history = history_new(metrics, options->info->options->node);
     m->problems = problems_new(options->info->options->node, sql_objectives(options->db));
     m->objectives = objective_watch_new(options->info, sql_objectives(options->db), options->log);
+    m->recorder =
+        recorder_new(options->info, options->db, events_timeline(options->events), options->log);
     m->worker_advanced_mono = mono_now();
     pthread_mutex_init(&m->mu, NULL);
     readings_publish(&(struct readings){0}, metrics);
@@ -60,6 +69,7 @@ void monitor_free(struct monitor *m)
 {
     if (m == NULL)
         return;
+    recorder_free(m->recorder);
     job_watch_fini(&m->jobs);
     problems_free(m->problems);
     objective_watch_free(m->objectives);
@@ -87,6 +97,36 @@ const char *monitor_stall(struct monitor *m)
     return idle_ns > limit ? "the worker thread makes no progress" : NULL;
 }
 
+static void record_sample(struct monitor *m, enum history_kind kind, int64_t time_us)
+{
+    struct text_rows rows;
+
+    text_rows_init(&rows, history_tables[kind].view.n_columns);
+    history_newest_rows(m->history, kind, &rows);
+    journal_add(recorder_journal(m->recorder), kind, time_us, &rows);
+    text_rows_fini(&rows);
+}
+
+static void take_sample(struct monitor *m, int64_t time_us, const struct readings *readings)
+{
+    int64_t waits[WAIT_KINDS];
+
+    recorder_take_waits(m->recorder, waits);
+    history_add(m->history, time_us, readings, waits);
+    record_sample(m, HISTORY_OF_SAMPLES, time_us);
+    record_sample(m, HISTORY_OF_TABLET_LOAD, time_us);
+}
+
+static void record_problems(struct monitor *m)
+{
+    struct text_rows rows;
+
+    text_rows_init(&rows, status_table_by_name("problems")->view->n_columns);
+    problems_rows(m->problems, &rows);
+    recorder_add_problems(m->recorder, &rows);
+    text_rows_fini(&rows);
+}
+
 static void judge(struct monitor *m, const struct readings *readings, struct arena *mem)
 {
     struct txn_patience how = {mono_now() + CATALOG_WAIT_MS * (int64_t)NS_PER_MS, &m->stopping};
@@ -102,6 +142,7 @@ static void judge(struct monitor *m, const struct readings *readings, struct are
                                        .jobs = &jobs,
                                        .mean_sync_ns = history_mean_sync_ns(m->history),
                                        .stall = monitor_stall(m)});
+    record_problems(m);
     how.deadline_mono_ns = mono_now() + IMPORTS_WAIT_MS * (int64_t)NS_PER_MS;
     sql_update_import_gauges(m->o.db, &how);
 }
@@ -120,7 +161,7 @@ static int64_t run_round(void *arg)
     readings_take(m->o.info, &mem, &readings);
     readings_publish(&readings, m->o.info->metrics);
     audit_publish_metrics(m->o.db);
-    history_add(m->history, time_us, &readings);
+    take_sample(m, time_us, &readings);
     if (m->warm)
         judge(m, &readings, &mem);
     m->warm = true;
@@ -133,9 +174,13 @@ static int64_t run_round(void *arg)
 
 enum status monitor_start(struct monitor *m, struct err *err)
 {
-    enum status st = objective_watch_start(m->objectives, err);
+    enum status st;
 
-    return st != ST_OK ? st : rounds_start(&m->rounds, "mrd-monitor", run_round, m, err);
+    TRY(objective_watch_start(m->objectives, err));
+    TRY(recorder_start(m->recorder, err));
+    TRY(rounds_start(&m->rounds, "mrd-monitor", run_round, m, err));
+out:
+    return st;
 }
 
 void monitor_stop(struct monitor *m)
@@ -145,6 +190,7 @@ void monitor_stop(struct monitor *m)
     __atomic_store_n(&m->stopping, true, __ATOMIC_RELAXED);
     rounds_stop(&m->rounds);
     objective_watch_stop(m->objectives);
+    recorder_stop(m->recorder);
 }
 
 /* Reports */
@@ -157,11 +203,11 @@ static const struct virtual_table *table_of(enum report_kind kind)
     case REPORT_EVENTS:
         return status_table_by_name("events")->view;
     case REPORT_SAMPLES:
-        return &history_samples_table;
+        return &history_tables[HISTORY_OF_SAMPLES].view;
     case REPORT_TABLET_LOAD:
         break;
     }
-    return &history_tablet_load_table;
+    return &history_tables[HISTORY_OF_TABLET_LOAD].view;
 }
 
 static void own_rows(struct monitor *m, enum report_kind kind, int64_t since_us,
@@ -176,33 +222,12 @@ static void own_rows(struct monitor *m, enum report_kind kind, int64_t since_us,
         events_rows(m->o.events, since_us, out);
         break;
     case REPORT_SAMPLES:
-        history_sample_rows(m->history, since_us, out);
+        history_rows(m->history, HISTORY_OF_SAMPLES, since_us, out);
         break;
     case REPORT_TABLET_LOAD:
-        history_tablet_load_rows(m->history, since_us, out);
+        history_rows(m->history, HISTORY_OF_TABLET_LOAD, since_us, out);
         break;
     }
-}
-
-bool monitor_answer(struct monitor *m, struct bytes question, struct buf *out)
-{
-    struct rd r = rd_of(question);
-    struct text_rows rows;
-    int64_t since_us;
-    uint8_t kind;
-
-    if (rd_u8(&r) != MONITOR_QUESTION)
-        return false;
-    kind = rd_u8(&r);
-    since_us = (int64_t)rd_u64(&r);
-    if (r.bad || kind >= N_REPORT_KINDS)
-        return true; /* an empty answer: this release has no such report */
-    own_rows(m, (enum report_kind)kind, since_us, &rows);
-    if (kind == REPORT_PROBLEMS)
-        problems_remove_objectives(&rows);
-    text_rows_encode(&rows, out);
-    text_rows_fini(&rows);
-    return true;
 }
 
 static void take_answer(void *arg, node_id node, enum status st, struct bytes answer)
@@ -213,12 +238,9 @@ static void take_answer(void *arg, node_id node, enum status st, struct bytes an
         report->silent[report->n_silent++] = node;
 }
 
-static void ask_other_nodes(struct monitor *m, enum report_kind kind, int64_t since_us,
-                            struct monitor_report *report)
+static void ask_nodes(struct monitor *m, const node_id *nodes, size_t n, enum report_kind kind,
+                      int64_t since_us, struct monitor_report *report)
 {
-    const struct activity_peers *calls = peers_calls(m->o.peers);
-    node_id nodes[STORE_NODES_MAX];
-    size_t n = calls->nodes(calls->arg, nodes, STORE_NODES_MAX);
     struct buf question = {0};
 
     buf_put_u8(&question, MONITOR_QUESTION);
@@ -230,11 +252,14 @@ static void ask_other_nodes(struct monitor *m, enum report_kind kind, int64_t si
     buf_fini(&question);
 }
 
-static int by_time(const void *a, const void *b)
+static void ask_other_nodes(struct monitor *m, enum report_kind kind, int64_t since_us,
+                            struct monitor_report *report)
 {
-    const char *const *x = a, *const *y = b;
+    const struct activity_peers *calls = peers_calls(m->o.peers);
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = calls->nodes(calls->arg, nodes, STORE_NODES_MAX);
 
-    return strverscmp(x[0] != NULL ? x[0] : "", y[0] != NULL ? y[0] : "");
+    ask_nodes(m, nodes, n, kind, since_us, report);
 }
 
 bool monitor_report(struct monitor *m, const char *name, int64_t since_us,
@@ -250,8 +275,68 @@ bool monitor_report(struct monitor *m, const char *name, int64_t since_us,
         ask_other_nodes(m, kind, since_us, out);
         for (size_t k = 0; kind == REPORT_PROBLEMS && k < out->n_silent; k++)
             problems_add_silent_node(out->silent[k], &out->rows);
-        text_rows_sort(&out->rows, kind == REPORT_PROBLEMS ? problems_compare : by_time);
+        text_rows_sort(&out->rows, kind == REPORT_PROBLEMS ? problems_compare : text_rows_by_time);
         return true;
     }
     return false;
+}
+
+/* The history */
+
+/* Such a node's events are left out, because their fields may have values. */
+static void ask_old_node(void *arg, node_id node, const struct history_query *query,
+                         struct text_rows *out)
+{
+    enum history_kind kind = query->table->kind;
+    struct monitor_report report = {.rows = *out};
+
+    if (kind == HISTORY_OF_SAMPLES || kind == HISTORY_OF_TABLET_LOAD)
+        ask_nodes(arg, &node, 1, kind == HISTORY_OF_SAMPLES ? REPORT_SAMPLES : REPORT_TABLET_LOAD,
+                  query->from_us, &report);
+    *out = report.rows;
+}
+
+static struct query_source source_of(struct monitor *m)
+{
+    return (struct query_source){.journal = recorder_journal(m->recorder),
+                                 .peers = m->o.peers,
+                                 .rpc = m->o.info->rpc,
+                                 .turn_is_taken = &m->query_turn_is_taken,
+                                 .prefix = bytes_of(journal_question, sizeof journal_question),
+                                 .ask_old_node = ask_old_node,
+                                 .arg = m};
+}
+
+void monitor_history(struct monitor *m, const struct history_query *query,
+                     const struct txn_patience *how, const struct history_sink *sink)
+{
+    const struct query_source source = source_of(m);
+
+    query_run(&source, query, how, sink);
+}
+
+bool monitor_answer(struct monitor *m, struct bytes question, struct buf *out)
+{
+    const struct query_source source = source_of(m);
+    struct rd r = rd_of(question);
+    struct text_rows rows;
+    int64_t since_us;
+    uint8_t kind;
+
+    if (rd_u8(&r) != MONITOR_QUESTION)
+        return false;
+    kind = rd_u8(&r);
+    if (bytes_starts(question, source.prefix)) {
+        query_answer(&source, bytes_of(r.ptr, rd_left(&r)), out);
+        return true;
+    }
+    since_us = (int64_t)rd_u64(&r);
+    if (r.bad || kind >= N_REPORT_KINDS)
+        return true; /* an empty answer: this release has no such report */
+    own_rows(m, (enum report_kind)kind, since_us, &rows);
+    if (kind == REPORT_PROBLEMS)
+        problems_remove_objectives(&rows);
+    text_rows_encode(&rows, out);
+    text_rows_fini(&rows);
+    return true;
 }

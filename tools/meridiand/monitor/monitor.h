@@ -1,5 +1,5 @@
 /*
- * monitor.h - a node's self-observation: its problems, recent events and an hour of history.
+ * monitor.h - a node's self-observation: its problems, recent events and history.
  *
  * Every node judges and samples itself. A report asks all nodes and needs no majority.
  * Thread: monitor_new(), monitor_start(), monitor_stop() and monitor_free() on the thread that
@@ -8,6 +8,7 @@
 #ifndef MRD_TOOLS_MERIDIAND_MONITOR_MONITOR_H
 #define MRD_TOOLS_MERIDIAND_MONITOR_MONITOR_H
 
+#include "sql/sysviews/history_tables.h"
 #include "tools/meridiand/monitor/events.h"
 #include "tools/meridiand/peers.h"
 #include "tools/meridiand/status/cluster_info.h"
@@ -53,5 +54,9 @@ struct monitor_report {
  * calls text_rows_fini(&out->rows). */
 bool monitor_report(struct monitor *m, const char *name, int64_t since_us,
                     struct monitor_report *out);
+
+/* Reads the history that all nodes keep on disk. `how` may be NULL. */
+void monitor_history(struct monitor *m, const struct history_query *query,
+                     const struct txn_patience *how, const struct history_sink *sink);
 
 #endif

@@ -25,6 +25,12 @@ void text_rows_put_text(struct text_rows *rows, const char *text)
     *ARRAY_PUSH(rows) = text != NULL ? arena_strdup(&rows->mem, text) : NULL;
 }
 
+void text_rows_put_bytes(struct text_rows *rows, struct bytes text)
+{
+    *ARRAY_PUSH(rows) =
+        text.len > 0 ? arena_strndup(&rows->mem, (const char *)text.ptr, text.len) : "";
+}
+
 void text_rows_put_number(struct text_rows *rows, int64_t number)
 {
     *ARRAY_PUSH(rows) = number >= 0 ? arena_printf(&rows->mem, "%" PRId64, number) : NULL;
@@ -45,6 +51,16 @@ void text_rows_sort(struct text_rows *rows, int (*compare)(const void *a, const 
 {
     if (rows->n > 0)
         qsort(rows->items, text_rows_count(rows), rows->width * sizeof *rows->items, compare);
+}
+
+int text_rows_by_time(const void *a, const void *b)
+{
+    const char *const *x = a, *const *y = b;
+    int order = 0;
+
+    for (size_t i = 0; i < 2 && order == 0; i++)
+        order = strverscmp(x[i] != NULL ? x[i] : "", y[i] != NULL ? y[i] : "");
+    return order;
 }
 
 /* The width, then each value: 0 for null, or 1 and its bytes. */

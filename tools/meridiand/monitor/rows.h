@@ -20,12 +20,15 @@ void text_rows_fini(struct text_rows *rows);
 
 /* Each appends one value. The text is copied. A negative number is unknown, and becomes null. */
 void text_rows_put_text(struct text_rows *rows, const char *text);
+void text_rows_put_bytes(struct text_rows *rows, struct bytes text);
 void text_rows_put_number(struct text_rows *rows, int64_t number);
 
 size_t text_rows_count(const struct text_rows *rows);
 const char *const *text_rows_at(const struct text_rows *rows, size_t i);
 /* The comparison gets two rows, each as `const char *const *`. */
 void text_rows_sort(struct text_rows *rows, int (*compare)(const void *a, const void *b));
+/* Compares the first two columns: a time, and usually a node. */
+int text_rows_by_time(const void *a, const void *b);
 
 void text_rows_encode(const struct text_rows *rows, struct buf *out);
 /* Appends encoded rows. Surplus columns of a later release are dropped, and missing ones are null.

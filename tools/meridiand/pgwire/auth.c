@@ -166,9 +166,9 @@ static enum status check_without_rules(struct conn *c, struct login_attempt *a, 
         login_log_refused(c->f->logins, a, "no_catalog", NULL);
         return st;
     }
-    if (st != ST_OK)
-        a->login = (struct sql_login){0}; /* the session learns later who it is */
-    a->login.stale &= !trusted;           /* a trusted client may be any role anyway */
+    if (st != ST_OK) /* the session learns later who it is */
+        a->login = (struct sql_login){.may_be_anybody = true};
+    a->login.stale &= !trusted; /* a trusted client may be any role anyway */
     a->method = "trust";
     if (!trusted && !(auth == AUTH_AUTO && c->local && !a->login.guarded))
         TRY(login_check_password(c->f->logins, a, err));

@@ -304,3 +304,11 @@ enum status cluster_info_rows(void *arg, const char *topic, const struct txn_pat
         clock_info_rows(info, topic, row, row_arg);
     return ST_OK;
 }
+
+void cluster_history(void *arg, const struct history_query *query, const struct txn_patience *how,
+                     const struct history_sink *sink)
+{
+    const struct cluster_info *info = arg;
+
+    monitor_history(info->monitor, query, how, sink);
+}

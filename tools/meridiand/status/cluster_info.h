@@ -44,5 +44,8 @@ enum status mode_info_rows(const struct cluster_info *info, const struct txn_pat
 /* clock_info.c. "clocks": a row a node. "clock_pairs": a row for each node and each other one, as the first sees it. */
 void clock_info_rows(const struct cluster_info *info, const char *topic, status_row_fn row,
                      void *row_arg);
+/* Implements status_server.history_rows. */
+void cluster_history(void *arg, const struct history_query *query, const struct txn_patience *how,
+                     const struct history_sink *sink);
 
 #endif

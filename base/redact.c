@@ -1,4 +1,4 @@
-#include "tools/meridian/redact.h"
+#include "base/redact.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
  * redact.h - removes what may hold users' data from status tables and log lines: keys, statements,
  * the errors of jobs and statements, and the storage engine's dumps of pages. Pure functions.
  */
-#ifndef MRD_TOOLS_MERIDIAN_REDACT_H
-#define MRD_TOOLS_MERIDIAN_REDACT_H
+#ifndef MRD_BASE_REDACT_H
+#define MRD_BASE_REDACT_H
 
 #include "base/bytes.h"
 
