@@ -12,9 +12,11 @@ sys.dont_write_bytecode = True
 HARNESS = Path(__file__).resolve().parents[1] / "harness"
 sys.path.append(str(HARNESS))
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/bench/peers"))
+import servers as peer_servers
 from pg_client import Connection
 from servers import Servers, free_ports, wait_for
 
+peer_servers.PATIENCE_S = 600  # WiredTiger calibrates its clock in a loop, which callgrind slows
 ROWS = 1000
 CASES = {"default settings": "RESET ALL",
          "tracing off": "SET trace_min_duration = -1",
