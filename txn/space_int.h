@@ -182,6 +182,7 @@ struct txn {
     bool refers_early; /* txn_fence_refer_early */
     bool background;   /* txn_in_background */
     bool has_slack;    /* txn_allow_slack */
+    bool is_draft;     /* txn_make_draft */
     struct err *wound; /* owned; its list's mu: what space_wounded has heard; NULL: nothing */
     struct op *waits; /* for a lock, for 10 ms at least; as the next three its list's mu: probe.h */
     struct txn *next_waiter;

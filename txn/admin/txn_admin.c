@@ -27,7 +27,7 @@ enum status txn_await_gateways(struct txn *t, struct err *err)
     struct op op;
     enum status st;
 
-    if (tt_is_void(now))
+    if (tt_is_void(now) || t->is_draft)
         return ST_OK;
     txn_op_init(t, &op, REQUEST_GATEWAYS, 0);
     op.rq.ref = (struct leader_ref){.gateway = t->s->o.node, .schema_from = -1};

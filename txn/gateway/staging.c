@@ -327,6 +327,8 @@ enum status staging_spill(struct txn *t, struct err *err)
 {
     struct err why;
 
+    if (t->is_draft) /* its buffer spills without staging */
+        return ST_OK;
     if (t->staging == NULL) {
         t->staging = xcalloc(1, sizeof *t->staging);
         t->staging->generation = LEADER_STAGE_EARLY;

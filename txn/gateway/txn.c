@@ -100,7 +100,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->moves = NULL;
     t->steps = NULL;
     t->large = NULL;
-    t->name_guarded = t->reads_as_stored = false;
+    t->name_guarded = t->reads_as_stored = t->is_draft = false;
     t->commit_before = TSTAMP_MAX;
     txn_tables_init(&t->tables);
     metric_add(s->m_begun, 1);
@@ -720,7 +720,7 @@ enum status txn_buffer_stored(struct txn *t, const struct record_write *w, struc
         TRY(txn_usable(t, err));
         return local_put(t->local, key, value, w->tombstone, err);
     }
-    TRY(check_writable(t, err));
+    TRY(t->is_draft ? txn_usable(t, err) : check_writable(t, err));
     TRY(loan != NULL && loan->is_out ? loan->reclaim(loan, true, err) : ST_OK);
     if (range == NULL)
         txn_want(t, key);
