@@ -27,6 +27,7 @@
 #include "sql/ddl/ddl_restate.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/ddl/index_settings.h"
 #include "sql/reject.h"
 #include "txn/admin/version.h"
@@ -110,7 +111,10 @@ static enum status read_catalog(struct change *c, const struct ddl_env *env,
     struct txn_schema_lease lease;
     enum status st;
 
-    TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
+    if (env->dry_run != NULL)
+        now = catalog_ref(env->dry_run->catalog);
+    else
+        TRY(catalog_cache_current(env->cache, &how, &lease, &now, err));
     (void)text_rules_use(catalog_expected_text_rules(now, env->space));
     if (env->database >= CATALOG_FIRST_ID && catalog_object_by_id(now, env->database) == NULL)
         TRY(err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
@@ -377,6 +381,17 @@ out:
     return st;
 }
 
+static enum status run_dry(struct order *o, struct err *err)
+{
+    size_t start = dry_run_begin_change(o->env);
+    enum status st;
+
+    o->txn = o->env->dry_run->draft;
+    st = run_claimed(o, err);
+    dry_run_end_change(o->env, start, st != ST_OK);
+    return st;
+}
+
 enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg, uint64_t *out_job,
                        tstamp *out_ts, struct err *err)
 {
@@ -385,7 +400,9 @@ enum status ddl_change(const struct ddl_env *env, change_fn fn, const void *arg,
 
     *out_ts = 0;
     /* In a block conflicts are the block's: it has read and written other things, too. */
-    TRY(env->txn != NULL ? run_claimed(&o, err) : run_alone(&o, out_ts, err));
+    TRY(env->dry_run != NULL ? run_dry(&o, err)
+        : env->txn != NULL   ? run_claimed(&o, err)
+                             : run_alone(&o, out_ts, err));
     if (out_job != NULL)
         *out_job = o.job;
     if (env->changed != NULL)
@@ -500,6 +517,10 @@ enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
 
     if (c->env->temp_id != NULL) {
         *out = (*c->env->temp_id)++;
+        return ST_OK;
+    }
+    if (c->env->dry_run != NULL) {
+        *out = c->env->dry_run->next_id++;
         return ST_OK;
     }
     st = catalog_take_id(c->env->space, c->catalog, &how, out, err);

@@ -36,6 +36,7 @@ struct ddl_rows {
     const struct view_def *query; /* CREATE MATERIALIZED VIEW: as it was bound then */
 };
 
+struct dry_run;
 struct own_sequences;
 struct pending_builds;
 
@@ -97,7 +98,8 @@ struct ddl_env {
     struct txn_local *local;
     uint64_t *row_seq; /* rows without a primary key that the block has made; NULL: none yet */
     const struct deferred_checks *deferred; /* the block's */
-    bool orphans_seen; /* the jobs': this process has looked for indexes without a job */
+    struct dry_run *dry_run; /* the change is only tried (dry_run.h); NULL: it is made */
+    bool orphans_seen;       /* the jobs': this process has looked for indexes without a job */
 };
 
 /* *out_ts: when the (last) change was committed, 0 if nothing changed. */

@@ -103,5 +103,7 @@ enum status alter_rewrite_by_job(struct alter *a, struct err *err) MRD_CHECKED;
 enum status alter_is_large(const struct alter *a, bool *out, struct err *err) MRD_CHECKED;
 /* ddl_rows.c: looks at every row, under a lock that keeps writers of this table out until the change is committed. */
 enum status ddl_ask_rows(struct alter *a, struct err *err) MRD_CHECKED;
+/* ddl_rows.c: gives a dry run the pass over the rows that the job of a conversion would make. */
+enum status alter_try_job(struct alter *a, struct err *err) MRD_CHECKED;
 
 #endif

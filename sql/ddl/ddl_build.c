@@ -28,8 +28,8 @@
 #include "sql/ddl/ddl_sorted_fill.h"
 #include "sql/ddl/ddl_spread.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/ddl/index_settings.h"
-#include "sql/exec/exec_exclusion.h"
 #include "sql/exec/exec_rewrite.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_write.h"
@@ -68,6 +68,8 @@ static struct build build_of(const struct ddl_env *env, struct job_slice *s)
     return b;
 }
 
+static enum status try_build(struct change *c, struct job_slice *s, struct err *err);
+
 enum status ddl_create_build(struct change *c, const struct table *t, const struct index *ix,
                              uint32_t replaced_id, struct err *err)
 {
@@ -79,12 +81,12 @@ enum status ddl_create_build(struct change *c, const struct table *t, const stru
     buf_put_varint(&args, t->id);
     buf_put_varint(&args, ix->id);
     buf_put_varint(&args, replaced_id);
-    st = job_create(c->env->jobs, c->txn,
-                    &(struct job_order){.kind = build_kind,
-                                        .what = what,
-                                        .args = buf_bytes(&args),
-                                        .lock_timeout_ns = c->env->lock_timeout_ns},
-                    &c->job, err);
+    st = ddl_create_job(c, try_build,
+                        &(struct job_order){.kind = build_kind,
+                                            .what = what,
+                                            .args = buf_bytes(&args),
+                                            .lock_timeout_ns = c->env->lock_timeout_ns},
+                        err);
     buf_fini(&args);
     return st;
 }
@@ -132,7 +134,7 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
         TRY(ddl_replace_index(c, copy, b->replaced_id, b->index_id, err));
     b->slice->job.state = JOB_DONE;
     TRY(put_table(c, copy, err));
-    TRY(job_save(b->slice, c->txn, err));
+    TRY(ddl_save_job(c, b->slice, err));
 out:
     return st;
 }
@@ -232,32 +234,6 @@ out:
 }
 
 /* Entries from rows. */
-
-enum status ddl_duplicated(struct write_env *w, const struct index *ix, const struct datum *row,
-                           struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_UNIQUE_VIOLATION, "could not create unique index \"%s\"",
-                  ix->name);
-    return write_show_key(w, ix, row, "is duplicated", err);
-}
-
-enum status ddl_check_key(struct write_env *w, const struct index *ix, const struct datum *row,
-                          struct err *err)
-{
-    bool shared = false, asked = ix->deferrable;
-    enum status st = ST_OK;
-
-    if (ix->exclusion != NULL)
-        return index_takes(ix, row) ? exclusion_check(w, ix, row, EXCLUSION_BUILD, err) : ST_OK;
-    for (size_t i = 0; i < ix->n_parts; i++)
-        asked &= ix->nulls_same || !row[ix->parts[i].column].null;
-    if (asked)
-        TRY(key_is_shared(w, ix, row, &shared, err));
-    if (shared)
-        st = ddl_duplicated(w, ix, row, err);
-out:
-    return st;
-}
 
 static int by_key(const void *a, const void *b)
 {
@@ -579,7 +555,9 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
         TRY(ddl_has_rows(c->env, t, n_max, &large, err));
     TRY(large ? ddl_claim_table(c, t, err) : ddl_lock_table(c, t, mode, err));
     if (!large) /* the job reads all rows anyway */
-        TRY(fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
+        TRY(c->env->dry_run != NULL
+                ? dry_run_fill(c, &k, false, err)
+                : fill_rows(&k, buf_bytes(&start), buf_bytes(&end), n_max, err));
     *out = k.done;
 out:
     chunk_fini(&k);
@@ -607,6 +585,24 @@ enum status ddl_fill_all(struct change *c, const struct table *t, const struct i
     bool done;
 
     return fill_in_change(c, t, ix, TABLE_SHARE, SIZE_MAX, &done, err);
+}
+
+static enum status try_build(struct change *c, struct job_slice *s, struct err *err)
+{
+    const struct build b = build_of(c->env, s);
+    const struct table *t = catalog_table_by_id(c->catalog, b.table_id);
+    const struct index *ix = table_index_by_id(t, b.index_id);
+    struct chunk k = {.txn = c->txn, .guests = &c->env->guests, .limits = ddl_patience(c->env)};
+    enum status st;
+
+    TRY(chunk_init(&k, c->catalog, t, ix, NULL, index_settings_of(c->catalog, t, ix, c->mem),
+                   c->mem, err));
+    k.env.database = c->env->env->database;
+    TRY(dry_run_fill(c, &k, true, err));
+    TRY(change_publish(c, &b, err));
+out:
+    chunk_fini(&k);
+    return st;
 }
 
 /* What a chunk was planned with. */

@@ -19,6 +19,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "txn/admin/version.h"
 
 void claims_init(struct claims *k)
@@ -146,6 +147,8 @@ static enum status claim(struct change *c, const struct uses *writes, bool has_m
     struct uses fresh = {.lists = true};
     enum status st;
 
+    if (c->env->dry_run != NULL)
+        return ST_OK;
     TRY(lock_more(c, writes, 0, TXN_LOCK_EXCLUSIVE, &fresh, err));
     TRY(lock_more(c, &k->seen, k->n_seen_locked, TXN_LOCK_SHARED, &fresh, err));
     k->n_seen_locked = k->seen.n;
@@ -290,6 +293,8 @@ enum status ddl_claim_all(struct change *c, struct err *err)
     TRY(catalog_written(c->txn, c->mem, &w, err));
     catalog_writes_since(&w, &c->earlier);
     TRY(catalog_writes_mean(all, &w, &changed, &c->claims->seen, err));
+    if (changed.all && c->env->dry_run != NULL)
+        dry_run_note(c->env->dry_run, "All statements pause while the change commits.");
     TRY(find_database(c, all, &w, &database, err));
     if (changes_only_rights(c->env->stmt))
         take_twins(c, all, &changed);

@@ -9,6 +9,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_matview.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/exec/exec_write.h"
@@ -249,6 +250,8 @@ enum status ddl_put_query_rows(struct change *c, const struct table *t, struct e
     struct datum *row = arena_alloc(c->mem, t->n_columns * sizeof *row);
     enum status st;
 
+    if (c->env->dry_run != NULL)
+        return dry_run_query(c, t, err);
     run_pool_init(&pool, c->env->memory);
     arena_init(&row_mem, 0);
     if (t->n_indexes > 1)

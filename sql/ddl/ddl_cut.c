@@ -98,7 +98,7 @@ enum status ddl_cut_new(const struct change *c, const struct table *was, const s
 {
     enum status st = ST_OK;
 
-    if (c->env->tablets <= 1 || catalog_is_temp(t->id))
+    if (c->env->tablets <= 1 || catalog_is_temp(t->id) || c->env->dry_run != NULL)
         return ST_OK;
     for (size_t i = 0; i < t->n_indexes; i++)
         if (t->indexes[i].n_parts > 0 && table_index_by_id(was, t->indexes[i].id) == NULL)

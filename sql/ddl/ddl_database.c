@@ -11,6 +11,7 @@
 #include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/dry_run_hooks.h"
 
 static enum status check_creator(const struct change *c, struct err *err)
 {
@@ -223,6 +224,8 @@ static enum status drop_it(struct change *c, const struct database_stmt *s, stru
     TRY(check_not_staged(c, o, err));
     TRY(protection_check_database(c->catalog, o, err));
     c->changed = true;
+    if (c->env->dry_run != NULL)
+        dry_run_note(c->env->dry_run, "Sessions that write in the database are terminated.");
     TRY(empty(c, id, err));
     TRY(ddl_forget_settings(c, o, err));
     TRY(ddl_put_text(c, OBJECT_PLACEMENT, id, PLACEMENT_OF_WHOLE, NULL, err));

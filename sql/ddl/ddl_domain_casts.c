@@ -7,6 +7,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/limits.h"
 #include "sql/parse/find_word.h"
 
@@ -190,7 +191,10 @@ static enum status validate_table(struct validation *v, const struct table *t, b
                                         .partition_too = bounds_too,
                                         .broken = refuse_row},
                   err);
-    if (st == ST_OK)
+    if (st == ST_OK && c->env->dry_run != NULL)
+        st = dry_run_pass(
+            c, &(struct row_pass){t, ROWS_VALIDATED, .rules = ask.o, .completes = true}, err);
+    else if (st == ST_OK)
         st = validate_rows(&ask, scan, &row_mem, err);
     ask_fini(&ask);
     owner_env_leave(&as_owner);

@@ -13,6 +13,7 @@
 #include "sql/ddl/ddl_exclusion.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -273,6 +274,8 @@ enum status ddl_wait(const struct ddl_env *env, uint64_t job, struct err *err)
 {
     if (job == 0 || env->txn != NULL) /* nobody sees it before the block is committed */
         return ST_OK;
+    if (env->dry_run != NULL)
+        return dry_run_finish_jobs(env, err);
     return wait_for_job(env, job, (struct job_wait){0}, err);
 }
 

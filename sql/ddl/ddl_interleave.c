@@ -222,7 +222,7 @@ enum status ddl_clear_rows(struct change *c, const struct table *t, struct err *
     uint64_t job; /* nobody waits for it */
     enum status st;
 
-    if (c->env->jobs == NULL)
+    if (c->env->jobs == NULL || c->env->dry_run != NULL)
         return ST_OK;
     buf_put_varint(&args, above->table);
     buf_put_varint(&args, above->index);

@@ -5,6 +5,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/table_locking.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/dry_run_hooks.h"
 
 enum {
     PART_BYTES_MAX = 64, /* of a key part of fixed size, or the framing of a string */
@@ -86,6 +87,8 @@ enum status ddl_has_long_keys(struct change *c, const struct table *t, const str
     *out = false;
     if (!may_have_long_keys(t, ix))
         return ST_OK;
+    if (c->env->dry_run != NULL)
+        return dry_run_pass(c, &(struct row_pass){t, .work = ROWS_VALIDATED}, err);
     TRY(txn_begin(c->env->space, &snapshot, &txn, err));
     st = check_rows(c, txn, TXN_LOCK_NONE, t, ix, out, err);
 out:
@@ -102,6 +105,11 @@ enum status ddl_exclude_long_keys(struct change *c, const struct table *t, const
 
     if (!may_have_long_keys(t, ix))
         return ST_OK;
+    if (c->env->dry_run != NULL) {
+        dry_run_lock(c, &lock, 1, TABLE_QUEUES);
+        dry_run_note(c->env->dry_run, "COMMIT takes the lock, to look for keys that are too long.");
+        return dry_run_pass(c, &(struct row_pass){t, .work = ROWS_VALIDATED}, err);
+    }
     TRY(txn_await_gateways(c->txn, err));
     TRY(txn_exclude_tables(c->txn, &lock, 1, TABLE_QUEUES, NULL, err));
     TRY(table_lock_rows(c->txn, t, TXN_LOCK_SHARED, err));

@@ -11,6 +11,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "txn/admin/span_size.h"
 #include "txn/gateway/unchanged.h"
 
@@ -95,6 +96,13 @@ enum status alter_lock_unchanged(const struct alter *a, struct err *err)
     struct buf start = {0}, end = {0};
     enum status st;
 
+    if (c->env->dry_run != NULL) { /* the wait below is too short for a queue to form */
+        dry_run_lock(c, &(struct table_lock){a->old->id, TABLE_EXCLUSIVE}, 1, TABLE_YIELDS);
+        dry_run_note(c->env->dry_run,
+                     "If the table is written meanwhile, jobs build the key and "
+                     "rewrite the table again, which takes several times as long.");
+        return ST_OK;
+    }
     TRY(txn_await_gateways(c->txn, err));
     row_put_range(&start, &end, a->old, &a->old->indexes[0]);
     txn_set_lock_timeout(c->txn, LOCK_WAIT_MS * (int64_t)NS_PER_MS);

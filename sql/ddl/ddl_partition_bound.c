@@ -5,6 +5,7 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/exec/exec_rules.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/reject.h"
@@ -230,6 +231,21 @@ static enum status misfit(const struct joining *j, const struct table *t, uint32
     return err_table(err, t->schema_name, t->name, NULL, NULL);
 }
 
+static enum status try_bounds(void *rules, struct datum *row, struct datum *out, struct arena *mem,
+                              struct err *err)
+{
+    struct rules_env e = *(const struct rules_env *)rules;
+    bool fits;
+    enum status st;
+
+    (void)out;
+    e.mem = mem;
+    st = rules_fit_partition(&e, row, &fits, err);
+    if (st != ST_OK || fits)
+        return st;
+    return err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION, "violates the partition constraint");
+}
+
 /* j->parent has the new partition by now. The rows stay locked until the commit. */
 static enum status check_rows(const struct joining *j, const struct table *t, uint32_t member,
                               struct err *err)
@@ -241,7 +257,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     bool *all = memset(arena_alloc(c->mem, t->n_columns), true, t->n_columns), fits = true;
     struct partition_rule rule = {.member = member};
     struct arena row_mem;
-    const struct rules_env e = {t, &(struct table_rules){.partition = &rule}, opts.env, &row_mem};
+    struct rules_env e = {t, &(struct table_rules){.partition = &rule}, opts.env, &row_mem};
     struct guest *guest = NULL;
     struct txn_scan *scan = NULL;
     struct bytes key, value;
@@ -256,6 +272,12 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     if (guest != NULL)
         guest_serve(guest, &as_owner.env);
     TRY(ddl_open_rows(c, t, TABLE_EXCLUSIVE, &scan, err));
+    if (c->env->dry_run != NULL) {
+        const struct row_pass pass = {t, ROWS_VALIDATED, .convert = try_bounds, .arg = &e};
+
+        st = dry_run_pass(c, &pass, err);
+        goto out;
+    }
     while (fits && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(t, &t->indexes[0], key, value, all, row, &row_mem, err));

@@ -141,7 +141,8 @@ enum status ddl_check_published_tree(const struct change *c, const struct table 
 /* LR10: only a client's transaction block can mix a schema change with changes of rows. */
 static bool is_in_block(const struct change *c)
 {
-    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL;
+    return c->env->stmt != NULL && c->env->txn != NULL && c->env->deferred != NULL &&
+           c->env->dry_run == NULL;
 }
 
 /* A table has become published. If the block has replaced its rows, their later changes need

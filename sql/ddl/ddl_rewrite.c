@@ -15,6 +15,7 @@
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_computed.h"
 #include "sql/ddl/ddl_job_share.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/exec/exec_rewrite.h"
 
 static const char rewrite_kind[] = TABLE_JOB_REWRITE;
@@ -176,6 +177,8 @@ out:
     return st;
 }
 
+static enum status try_rewrite(struct change *c, struct job_slice *s, struct err *err);
+
 /* Puts the table's copy, whose `rewrite` names its columns, and makes the job. */
 static enum status make_job(struct change *c, struct table *t, const char *what,
                             const char *default_sql, struct err *err)
@@ -192,12 +195,12 @@ static enum status make_job(struct change *c, struct table *t, const char *what,
     buf_put_varint(&args, t->rewrite.first_index);
     if (default_sql != NULL)
         buf_put(&args, default_sql, strlen(default_sql));
-    TRY(job_create(c->env->jobs, c->txn,
-                   &(struct job_order){.kind = rewrite_kind,
-                                       .what = arena_printf(c->mem, "%s on %s", what, t->name),
-                                       .args = buf_bytes(&args),
-                                       .lock_timeout_ns = c->env->lock_timeout_ns},
-                   &c->job, err));
+    TRY(ddl_create_job(c, try_rewrite,
+                       &(struct job_order){.kind = rewrite_kind,
+                                           .what = arena_printf(c->mem, "%s on %s", what, t->name),
+                                           .args = buf_bytes(&args),
+                                           .lock_timeout_ns = c->env->lock_timeout_ns},
+                       err));
 out:
     buf_fini(&args);
     return st;
@@ -235,6 +238,8 @@ enum status alter_rewrite_by_job(struct alter *a, struct err *err)
         return ST_OK;
     at = table_column_of_id(a->old, a->values[0].column);
     TRY(job_fits(a, at, &fits, err));
+    if (fits && a->b.c->env->dry_run != NULL)
+        TRY(alter_try_job(a, err));
     if (fits)
         TRY(begin(a, at, err));
 out:
@@ -339,9 +344,21 @@ static enum status change_publish(struct change *c, const void *arg, struct err 
     TRY(put_table(c, copy, err));
     TRY(ddl_check_written_tables(c, err));
     w->slice->job.state = JOB_DONE;
-    TRY(job_save(w->slice, c->txn, err));
+    TRY(ddl_save_job(c, w->slice, err));
 out:
     return st;
+}
+
+/* The pass of a conversion has been recorded by alter_rewrite_by_job(), which can check it. */
+static enum status try_rewrite(struct change *c, struct job_slice *s, struct err *err)
+{
+    const struct rewrite w = rewrite_of(s);
+    const struct table *t = rewritten_table(c, &w);
+    enum status st = ST_OK;
+
+    if (t->rewrite.converted == t->rewrite.column)
+        st = dry_run_pass(c, &(struct row_pass){t, ROWS_REWRITTEN, .by_job = true}, err);
+    return st == ST_OK ? change_publish(c, &w, err) : st;
 }
 
 static enum status change_undo(struct change *c, const void *arg, struct err *err)

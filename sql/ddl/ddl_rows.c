@@ -10,6 +10,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/exec/exec_write.h"
 
 struct row_walk {
@@ -148,15 +149,14 @@ static enum status walk_init(struct row_walk *w, struct alter *a, struct err *er
                     err);
 }
 
-/* The row as the new table has it. */
-static enum status new_row(struct row_walk *w, struct datum *old, struct datum *out,
-                           struct err *err)
+/* The row as the new table has it, without what is generated from it. */
+static enum status convert_row(void *walk, struct datum *old, struct datum *out, struct arena *mem,
+                               struct err *err)
 {
+    const struct row_walk *w = walk;
     const struct table *t = w->a->b.t;
     struct frame frame = {.slots = old};
-    struct eval ev = {.frame = &frame, .env = w->env, .mem = &w->mem};
-    struct rules_env rules = {
-        .table = t, .rules = &w->ask.rules, .env = w->a->b.c->env->env, .mem = &w->mem};
+    struct eval ev = {.frame = &frame, .env = w->env, .mem = mem};
 
     for (size_t i = 0; i < t->n_columns; i++) {
         const struct column *c = &t->columns[i];
@@ -169,15 +169,26 @@ static enum status new_row(struct row_walk *w, struct datum *old, struct datum *
         else if (w->from[i] >= 0)
             out[i] = old[w->from[i]];
         else if (c->hidden && c->computed_sql == NULL)
-            out[i] = ddl_row_id(w->a->b.c, &w->mem);
+            out[i] = ddl_row_id(w->a->b.c, mem);
         else
             out[i] = c->missing != NULL ? *c->missing : datum_null(c->type);
         if (st != ST_OK)
             return st;
         out[i].type = c->type;
     }
-    if (!w->a->rewrite)
-        return ST_OK;
+    return ST_OK;
+}
+
+/* The row as the new table has it. */
+static enum status new_row(struct row_walk *w, struct datum *old, struct datum *out,
+                           struct err *err)
+{
+    struct rules_env rules = {
+        .table = w->a->b.t, .rules = &w->ask.rules, .env = w->a->b.c->env->env, .mem = &w->mem};
+    enum status st = convert_row(w, old, out, &w->mem, err);
+
+    if (st != ST_OK || !w->a->rewrite)
+        return st;
     return rules_apply_alone(rules_complete, &rules, ask_source(&w->ask), out, err);
 }
 
@@ -297,6 +308,8 @@ static enum status has_committed_or_own_rows(struct change *c, const struct tabl
 
     if (!ddl_rows_are_own(c, t))
         return ddl_has_rows(c->env, t, 1, out, err);
+    if (c->env->dry_run != NULL)
+        return dry_run_has_rows(c, t, out, err);
     TRY(scan_table(c->txn, t, TXN_LOCK_SHARED, 1, &scan, err));
     st = txn_scan_next(scan, &key, &value, err);
     *out = st == ST_OK;
@@ -355,6 +368,10 @@ enum status ddl_ask_children(struct change *c, const struct table *child,
     how.table = &asked;
     TRY(ask_init(&ask, &how, err));
     TRY(open_checked_rows(c, child, &asked, TABLE_SHARE_ROW_EXCLUSIVE, &scan, err));
+    if (c->env->dry_run != NULL) {
+        st = dry_run_pass(c, &(struct row_pass){child, ROWS_VALIDATED, .rules = how}, err);
+        goto out;
+    }
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(&row_mem);
         TRY(row_decode(child, &child->indexes[0], key, value, all, row, &row_mem, err));
@@ -391,7 +408,8 @@ static enum status open_snapshot(const struct alter *a, struct txn_scan **out, s
     enum status st;
 
     TRY(ddl_claim_table(c, a->old, err));
-    TRY(txn_look(c->txn, err));
+    if (c->env->dry_run == NULL)
+        TRY(txn_look(c->txn, err));
     TRY(scan_table(c->txn, a->old, TXN_LOCK_LOOSE, 0, out, err));
 out:
     return st;
@@ -425,6 +443,55 @@ static enum status needs_all_rows(const struct alter *a, bool *out, struct err *
     return st;
 }
 
+static void walk_fini(struct row_walk *w)
+{
+    ask_fini(&w->ask);
+    arena_fini(&w->mem);
+    buf_fini(&w->pool.key);
+    buf_fini(&w->pool.value);
+}
+
+static enum status try_walk(struct row_walk *w, bool all, bool by_job, struct err *err)
+{
+    const struct alter *a = w->a;
+    const struct row_pass pass = {.table = a->old,
+                                  .work = a->rewrite ? ROWS_REWRITTEN : ROWS_VALIDATED,
+                                  .by_job = by_job,
+                                  .reads_one_row = !all,
+                                  .target = a->b.t,
+                                  .convert = convert_row,
+                                  .arg = w,
+                                  .stmt = a->s,
+                                  .rules.table = &w->ask.table,
+                                  .completes = a->rewrite};
+
+    return dry_run_pass(a->b.c, &pass, err);
+}
+
+enum status alter_try_job(struct alter *a, struct err *err)
+{
+    struct row_walk w;
+    enum status st = walk_init(&w, a, err);
+
+    if (st == ST_OK)
+        st = try_walk(&w, true, true, err);
+    walk_fini(&w);
+    return st;
+}
+
+static enum status take_rows(struct row_walk *w, struct txn_scan *scan, bool all, struct err *err)
+{
+    struct bytes key, value;
+    enum status st = ST_OK;
+
+    while ((all || w->n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
+        TRY(take_row(w, key, value, err));
+    if (st == ST_OK || st == ST_NOTFOUND)
+        st = ask_end(&w->ask, err);
+out:
+    return st;
+}
+
 static enum status walk_rows(struct alter *a, struct err *err)
 {
     enum table_mode mode = table_is_compatible(a->old, a->b.t) && !a->rewrite
@@ -432,7 +499,6 @@ static enum status walk_rows(struct alter *a, struct err *err)
                                : TABLE_EXCLUSIVE;
     struct txn_scan *scan = NULL;
     struct row_walk w;
-    struct bytes key, value;
     bool all;
     enum status st = ST_OK;
 
@@ -441,20 +507,15 @@ static enum status walk_rows(struct alter *a, struct err *err)
     TRY(a->unlocked ? open_snapshot(a, &scan, err)
         : all       ? open_checked_rows(a->b.c, a->old, &w.ask.table, mode, &scan, err)
                     : open_first_row(a, &scan, err));
-    while ((all || w.n_rows == 0) && (st = txn_scan_next(scan, &key, &value, err)) == ST_OK)
-        TRY(take_row(&w, key, value, err));
-    if (st == ST_OK || st == ST_NOTFOUND)
-        st = ask_end(&w.ask, err);
+    st = a->b.c->env->dry_run != NULL ? try_walk(&w, all, false, err)
+                                      : take_rows(&w, scan, all, err);
     if (st == ST_OK && a->rewrite)
         st = ask_referrers(a, err);
     if (st == ST_OK && a->unlocked)
         st = alter_lock_unchanged(a, err);
 out:
     txn_scan_close(scan);
-    ask_fini(&w.ask);
-    arena_fini(&w.mem);
-    buf_fini(&w.pool.key);
-    buf_fini(&w.pool.value);
+    walk_fini(&w);
     return too_large(a, st, err);
 }
 

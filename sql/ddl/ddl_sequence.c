@@ -5,6 +5,7 @@
 #include "sql/catalog/sequence_own.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_writers.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -378,8 +379,9 @@ static enum status lock_state(struct change *c, const struct object *o, struct s
 
     if (st != ST_OK)
         return st;
-    st = own != NULL ? own_sequences_lock(own, c->txn, o->id, &how, out, err)
-                     : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
+    st = c->env->dry_run != NULL ? dry_run_read_sequence(c, o->id, out, err)
+         : own != NULL           ? own_sequences_lock(own, c->txn, o->id, &how, out, err)
+                                 : sequence_get(c->txn, o->id, TXN_LOCK_EXCLUSIVE, out, err);
     if (st == ST_NOTFOUND)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "sequence \"%s\" has no state",
                        o->name);
@@ -406,7 +408,7 @@ static enum status change_options(struct change *c, const struct object *o,
     enum status st = ST_OK;
 
     TRY(lock_state(c, o, &state, err));
-    if (!catalog_is_temp(o->id))
+    if (!catalog_is_temp(o->id) && c->env->dry_run == NULL)
         sequence_suspend(c->env->sequences, o, &state);
     TRY(apply(how, false, io, &state, err));
     state.generation++; /* what nodes have taken before is void */

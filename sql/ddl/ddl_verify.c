@@ -17,6 +17,7 @@
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_spread.h"
+#include "sql/ddl/dry_run_hooks.h"
 #include "sql/parse/parse.h"
 #include "txn/admin/version.h"
 
@@ -53,6 +54,8 @@ static struct verify verify_of(const struct ddl_env *env, struct job_slice *s)
     return v;
 }
 
+static enum status try_verify(struct change *c, struct job_slice *s, struct err *err);
+
 static enum status make_job(struct change *c, const struct table *t, enum verify_target target,
                             uint32_t id, const char *name, struct err *err)
 {
@@ -65,12 +68,12 @@ static enum status make_job(struct change *c, const struct table *t, enum verify
     buf_put_varint(&args, t->id);
     buf_put_varint(&args, target);
     buf_put_varint(&args, id);
-    st = job_create(c->env->jobs, c->txn,
-                    &(struct job_order){.kind = verify_kind,
-                                        .what = what,
-                                        .args = buf_bytes(&args),
-                                        .lock_timeout_ns = c->env->lock_timeout_ns},
-                    &c->job, err);
+    st = ddl_create_job(c, try_verify,
+                        &(struct job_order){.kind = verify_kind,
+                                            .what = what,
+                                            .args = buf_bytes(&args),
+                                            .lock_timeout_ns = c->env->lock_timeout_ns},
+                        err);
     buf_fini(&args);
     return st;
 }
@@ -235,7 +238,7 @@ static enum status change_valid(struct change *c, const void *arg, struct err *e
         return target_gone(err);
     TRY(settle(c, v, t, true, err));
     v->slice->job.state = JOB_DONE;
-    TRY(job_save(v->slice, c->txn, err));
+    TRY(ddl_save_job(c, v->slice, err));
 out:
     return st;
 }
@@ -290,6 +293,17 @@ static struct table asked_table(const struct verify *v, const struct table *t)
         k->not_valid = false;
     }
     return asked;
+}
+
+static enum status try_verify(struct change *c, struct job_slice *s, struct err *err)
+{
+    const struct verify v = verify_of(c->env, s);
+    const struct table *t = catalog_table_by_id(c->catalog, v.table_id);
+    const struct table asked = asked_table(&v, t);
+    const struct row_pass pass = {t, ROWS_VALIDATED, .by_job = true, .rules.table = &asked};
+    enum status st = dry_run_pass(c, &pass, err);
+
+    return st == ST_OK ? change_valid(c, &v, err) : st;
 }
 
 /* Rows from where the job stands. */

@@ -16,6 +16,7 @@
 #include "sql/catalog/snapshot.h"
 #include "sql/catalog/table_locking.h"
 #include "sql/ddl/ddl_partition.h"
+#include "sql/ddl/dry_run_hooks.h"
 
 struct affected {
     struct change *change;
@@ -280,7 +281,9 @@ static enum status find_affected(struct affected *a, struct err *err)
     enum status st;
 
     arena_init(&mem, 0);
-    if (c->earlier.n > 0)
+    if (c->earlier.n > 0 && c->env->dry_run != NULL)
+        committed = in_block(c) ? catalog_ref(c->env->dry_run->catalog) : NULL;
+    else if (c->earlier.n > 0)
         TRY(catalog_cache_current(c->env->cache, &how, &lease, &committed, err));
     a->committed = committed;
     TRY(catalog_written(c->txn, c->mem, &w, err));
@@ -329,6 +332,10 @@ static enum status exclude(const struct affected *a, struct err *err)
     bool passed_over = false, keeps_lock = may_have_copied(a->change);
     enum status st = ST_OK;
 
+    if (a->change->env->dry_run != NULL) {
+        dry_run_lock(a->change, a->locks.items, a->locks.n, queueing);
+        return ST_OK;
+    }
     if (a->locks.n > 0)
         TRY(txn_exclude_tables(txn, a->locks.items, a->locks.n, queueing, &passed_over, err));
     if (!passed_over || keeps_lock)
@@ -360,7 +367,7 @@ static const struct table *with_rows_to_lock(const struct affected *a, size_t i)
     const struct change *c = a->change;
     const struct table *t = catalog_table_by_id(c->catalog, a->locks.items[i].table);
 
-    if (t == NULL || t->partitioning != NULL || ddl_rows_are_own(c, t))
+    if (t == NULL || t->partitioning != NULL || ddl_rows_are_own(c, t) || c->env->dry_run != NULL)
         return NULL;
     /* A job only drops a staged table, whose rows may lie between those of a table in use. */
     if (c->env->sequences == NULL && is_staging_name(t->schema_name))
@@ -383,6 +390,8 @@ static enum status lock_rows(const struct affected *a, struct err *err)
 
 static bool has_new_lock(const struct affected *a)
 {
+    if (a->change->env->dry_run != NULL)
+        return !dry_run_has_locks(a->change->env->dry_run, a->locks.items, a->locks.n);
     for (size_t i = 0; i < a->locks.n; i++)
         if (!txn_has_table_lock(a->change->txn, a->locks.items[i]))
             return true;
@@ -399,6 +408,10 @@ static enum status claim_definitions(const struct affected *a, struct err *err)
     bool stale; /* the claim finds that out */
     enum status st;
 
+    if (a->change->env->dry_run != NULL) {
+        dry_run_alter_online(a->change, a->online.items, a->online.n);
+        return ddl_claim_all(a->change, err);
+    }
     TRY(txn_lock_tables(txn, a->online.items, a->online.n, &stale, err));
     txn_unlock_tables(txn, mark);
     TRY(ddl_claim_all(a->change, err));

@@ -540,7 +540,7 @@ static enum status settle_children(struct foreign *f, struct event *const *event
 
         if (found != NULL && found->found)
             continue;
-        if (!events[i]->mixed)
+        if (!events[i]->mixed && f->e.lock != TXN_LOCK_NONE) /* no row changes in a snapshot */
             TRY(still_refers(f, events[i], &refers, err));
         if (refers)
             TRY(keep_parent_missing(f, events[i], &refers, err));

@@ -19,7 +19,8 @@
 struct expr;
 struct select_stmt;
 struct from_item;
-struct backup_stmt; /* ast_backup.h */
+struct backup_stmt;  /* ast_backup.h */
+struct explain_stmt; /* ast_explain.h */
 
 /* A name and where it stood. */
 struct ident {
@@ -1279,17 +1280,6 @@ struct prepare_stmt {
 struct execute_stmt {
     struct ident name;
     struct expr_list args;
-};
-
-struct explain_stmt {
-    bool analyze;
-    bool verbose;
-    bool costs; /* on unless switched off */
-    bool timing;
-    bool summary;
-    bool buffers;
-    const char *format; /* "text" unless asked otherwise */
-    struct stmt *stmt;
 };
 
 /* FORMAT csv, NULL '', FORCE_QUOTE (a, b): as written, or as the old spelling means it. */

@@ -6,6 +6,7 @@
 
 #include "lemon/parse.h"
 #include "sql/limits.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse_int.h"
 #include "sql/types/utf8.h"
@@ -136,9 +137,14 @@ static int first_word_kind(const struct token *t)
 typedef enum status stmt_reader(struct parser *p, struct lexer *lx, struct token first,
                                 struct token *out_last, bool *out_more);
 
+static enum status explain_change_read(struct parser *p, struct lexer *lx, struct token first,
+                                       struct token *out_last, bool *out_more);
+
 /* Returns the function that reads this statement word by word, or NULL if the grammar does. */
 static stmt_reader *reader_of(struct parser *p, const struct token *first, const struct lexer *lx)
 {
+    if (explain_change_begins(first, *lx))
+        return explain_change_read;
     if (function_stmt_begins(p, first, *lx))
         return function_stmt_read;
     if (call_stmt_begins(p, first))
@@ -242,6 +248,40 @@ static struct stmt *finish_stmt(struct parser *p, const struct token *first,
     if (s->kind == STMT_PREPARE)
         s->prepare->text = bytes_of(p->text.ptr + s->begin, s->len);
     return s;
+}
+
+/* Some schema changes have readers of their own, and others treat their first words specially. So
+ * the grammar reads EXPLAIN and its options, and the change is then parsed as any statement is. */
+static enum status explain_change_read(struct parser *p, struct lexer *lx, struct token first,
+                                       struct token *out_last, bool *out_more)
+{
+    void *machine = sql_grammarAlloc(malloc, p);
+    size_t n_tokens = explain_count_options(*lx);
+    struct stmt *explain;
+    struct lexer ahead;
+    struct token t;
+    enum status st = ST_OK;
+
+    sql_grammar(machine, first.kind, first);
+    for (size_t i = 0; i < n_tokens; i++) {
+        TRY(lex_next(lx, &t, p->err));
+        sql_grammar(machine, t.kind, t);
+        TRY(p->st);
+    }
+    ahead = *lx;
+    TRY(lex_next(&ahead, &t, p->err));
+    sql_grammar(machine, TK_CHANGE_FOLLOWS, t);
+    TRY(p->st);
+    sql_grammar(machine, 0, t);
+    TRY(p->st);
+    explain = p->result;
+    TRY(parse_one(p, lx, machine, &t, out_last, out_more));
+    explain->explain->stmt = finish_stmt(p, &t, out_last);
+    p->result = explain;
+    p->fingerprint = (struct fingerprint){0}; /* it is computed from the whole text instead */
+out:
+    sql_grammarFree(machine, free);
+    return st;
 }
 
 static void parser_reset(struct parser *p)

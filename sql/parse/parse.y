@@ -19,6 +19,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/parse/parse_int.h"
 
 #define YYNOERRORRECOVERY 1

@@ -411,6 +411,10 @@ enum table_lock_mode lock_mode_named(struct parser *p, struct token words);
 struct explain_stmt *explain_option(struct parser *p, struct explain_stmt *x, struct token name,
                                     const char *value);
 struct stmt *explain_new(struct parser *p, struct explain_stmt *options, struct stmt *target);
+/* Counts the tokens between EXPLAIN, which the lexer has just read, and its statement. */
+size_t explain_count_options(struct lexer ahead);
+/* Returns whether this is EXPLAIN of a statement that begins as a schema change does. */
+bool explain_change_begins(const struct token *first, struct lexer ahead);
 struct analyzed_list analyzed_add(struct parser *p, struct analyzed_list l, struct qual_name table,
                                   struct ident_list columns);
 struct stmt *analyze_new(struct parser *p, enum stmt_kind kind, struct analyzed_list tables);

@@ -287,6 +287,7 @@ explain(A) ::= EXPLAIN LP explain_options(X) RP explain_target(S). { A = explain
 %type explain_target {struct stmt *}
 explain_target(A) ::= dml(A).
 explain_target(A) ::= execute(A).
+explain_target(A) ::= CHANGE_FOLLOWS. { A = NULL; } /* see explain_change_read() */
 explain_target(A) ::= declare(D). { A = stmt_new(p, STMT_SELECT, D->declare->select); }
 opt_verbose(A) ::= . { A = 0; }
 opt_verbose(A) ::= VERBOSE. { A = 1; }

@@ -884,69 +884,6 @@ enum table_lock_mode lock_mode_named(struct parser *p, struct token words)
     return LOCK_ACCESS_EXCLUSIVE;
 }
 
-static struct explain_stmt *explain_defaults(struct parser *p)
-{
-    struct explain_stmt *x = arena_zalloc(p->mem, sizeof *x);
-
-    x->costs = true;
-    x->timing = true;
-    x->summary = true;
-    x->format = "text";
-    return x;
-}
-
-static bool option_on(struct parser *p, const struct token *name, const char *value)
-{
-    static const char *const on[] = {"on", "true", "1", "yes"};
-    static const char *const off[] = {"off", "false", "0", "no"};
-
-    if (value == NULL)
-        return true;
-    for (size_t i = 0; i < sizeof on / sizeof on[0]; i++) {
-        if (strcasecmp(value, on[i]) == 0)
-            return true;
-        if (strcasecmp(value, off[i]) == 0)
-            return false;
-    }
-    parser_fail(p, SQLSTATE_SYNTAX_ERROR, name->pos, "%s requires a Boolean value", name->str);
-    return false;
-}
-
-struct explain_stmt *explain_option(struct parser *p, struct explain_stmt *x, struct token name,
-                                    const char *value)
-{
-    if (x == NULL)
-        x = explain_defaults(p);
-    if (strcmp(name.str, "analyze") == 0 || strcmp(name.str, "analyse") == 0)
-        x->analyze = option_on(p, &name, value);
-    else if (strcmp(name.str, "verbose") == 0)
-        x->verbose = option_on(p, &name, value);
-    else if (strcmp(name.str, "costs") == 0)
-        x->costs = option_on(p, &name, value);
-    else if (strcmp(name.str, "timing") == 0)
-        x->timing = option_on(p, &name, value);
-    else if (strcmp(name.str, "summary") == 0)
-        x->summary = option_on(p, &name, value);
-    else if (strcmp(name.str, "buffers") == 0)
-        x->buffers = option_on(p, &name, value);
-    else if (strcmp(name.str, "settings") == 0 || strcmp(name.str, "wal") == 0)
-        (void)option_on(p, &name, value); /* nothing to show for them */
-    else if (strcmp(name.str, "format") == 0)
-        x->format = value == NULL ? "text" : value;
-    else
-        parser_fail(p, SQLSTATE_SYNTAX_ERROR, name.pos, "unrecognized EXPLAIN option \"%s\"",
-                    name.str);
-    return x;
-}
-
-struct stmt *explain_new(struct parser *p, struct explain_stmt *options, struct stmt *target)
-{
-    if (options == NULL)
-        options = explain_defaults(p);
-    options->stmt = target;
-    return stmt_new(p, STMT_EXPLAIN, options);
-}
-
 struct stmt *maintenance_new(struct parser *p, enum stmt_kind kind, struct qual_name_list tables)
 {
     struct maintenance_stmt *m = arena_zalloc(p->mem, sizeof *m);

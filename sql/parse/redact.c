@@ -79,7 +79,7 @@ const char *sql_redact_passwords(const char *text, struct arena *mem)
             buf_put(&out, text + done, t.end - done);
         }
         if (at_start) {
-            creates = is_word(text, &t, "create");
+            creates = is_word(text, &t, "create") || t.kind == TK_EXPLAIN;
             has_code = t.kind == TK_DO;
         }
         has_code |= creates && (is_word(text, &t, "function") || is_word(text, &t, "procedure"));

@@ -14,6 +14,7 @@
 #include "sql/changes/replication/command.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/func/func_ctid.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/recovery/dump/dump_protection.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/guest_session.h"

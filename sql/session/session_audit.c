@@ -267,6 +267,19 @@ void session_audit_restored(const struct session *s, const struct catalog *then,
     arena_fini(&mem);
 }
 
+void session_audit_explained(const struct session *s, uint32_t table)
+{
+    const struct catalog *c = s->who.by;
+    struct arena mem;
+
+    if (s->db->opts.audit == NULL || !audits_reads(c, s->db->opts.audit, table))
+        return;
+    arena_init(&mem, 0);
+    session_audit(s, arena_printf(&mem, "SELECT=%s via=explain",
+                                  name_field(c, catalog_object_by_id(c, table), &mem)));
+    arena_fini(&mem);
+}
+
 struct audit_trail {
     const struct sql_database *db;
     int64_t session;

@@ -27,9 +27,11 @@ void session_log_audit(const struct session *s, const char *what);
  * computes a stored value, or validates rows. */
 void session_audit_routine(void *session, const struct routine *r);
 
-/* These two do nothing without --audit. */
+/* These three do nothing without --audit. */
 /* Logs a change that is not a schema change. `name` may be NULL. */
 void session_audit_object(const struct session *s, const char *tag, const struct qual_name *name);
+/* Logs that EXPLAIN has searched a table for violations, if it is audited. */
+void session_audit_explained(const struct session *s, uint32_t table);
 /* Logs that a restore copies a table of the catalog `then`, if it is audited there or today. */
 void session_audit_restored(const struct session *s, const struct catalog *then,
                             const struct object *table);

@@ -13,6 +13,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/pending_changes.h"
 #include "sql/ddl/ddl_busy.h"
+#include "sql/ddl/dry_run.h"
 #include "sql/exec/exec_spill.h"
 #include "sql/limits.h"
 #include "sql/reject.h"
@@ -20,6 +21,7 @@
 #include "sql/session/audit_stream.h"
 #include "sql/session/copied_placement.h"
 #include "sql/session/eviction.h"
+#include "sql/session/explain_change.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/redo_changes.h"
 #include "sql/session/restriction.h"
@@ -563,6 +565,16 @@ static bool may_show_values(const struct err *err)
                            strncmp(err->sqlstate, "23", 2) == 0 || err->context[0] != '\0');
 }
 
+/* A session that has lost its role owns nothing. */
+static enum status check_has_role(const struct session *s, struct err *err)
+{
+    if (s->who.shown.role != 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "permission denied: role \"%s\" no longer exists or is no longer granted to you",
+                   session_chosen_role(s));
+}
+
 static enum status check_allowed_in_block(const struct stmt *stmt, struct err *err)
 {
     if (stmt->kind != STMT_DATABASE || stmt->database->act > DATABASE_DROP)
@@ -571,8 +583,89 @@ static enum status check_allowed_in_block(const struct stmt *stmt, struct err *e
                    "%s cannot run inside a transaction block", stmt_tag(stmt));
 }
 
-static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
-                           struct err *err)
+/* Plans the query for its columns, and does not run it. The arguments of EXECUTE are evaluated,
+ * but must not advance a sequence. */
+static enum status gather_columns(struct session *s, const struct stmt *stmt, struct gathered *g,
+                                  struct err *err)
+{
+    struct create_as_stmt without_rows = *stmt->create_as;
+    struct stmt own = *stmt;
+    const bool no_writes = s->no_writes;
+    const struct table *view = NULL;
+    enum status st;
+
+    if (is_refresh(stmt)) {
+        TRY(session_check_refresh(s, stmt->create_as, &view, err));
+        g->rows.view_id = view->id;
+        g->rows.index_id = view->indexes[0].id;
+        return ST_OK;
+    }
+    without_rows.no_data = true;
+    own.create_as = &without_rows;
+    s->no_writes = true;
+    st = gather(s, &own, g, err);
+    s->no_writes = no_writes;
+out:
+    return st;
+}
+
+/* Checks the session's cursors and running statements against the catalog after a dry run. */
+static enum status check_would_be_unused(struct session *s, const struct stmt *stmt,
+                                         struct dry_run *dry, struct err *err)
+{
+    struct catalog *own = s->catalog, *shared = NULL, *with_temp = NULL;
+    enum status st;
+
+    TRY(dry_run_catalog(dry, &shared, err));
+    if (s->local != NULL)
+        TRY(catalog_with_temp(shared, s->local, shared->from, &with_temp, err));
+    s->catalog = with_temp != NULL ? with_temp : shared;
+    st = session_check_unused(s, stmt, err);
+    s->catalog = own;
+out:
+    catalog_unref(with_temp);
+    catalog_unref(shared);
+    return st;
+}
+
+/* A transaction that reads the past has no part in a change. */
+static struct dry_run_host dry_run_host_of(const struct session *s, bool in_block)
+{
+    return (struct dry_run_host){.txn = s->as_of == 0 ? s->txn : NULL,
+                                 .local = s->txn == NULL ? s->local : NULL,
+                                 .in_block = in_block};
+}
+
+static enum status run_dry(struct session *s, const struct stmt *stmt, struct ddl_env env,
+                           bool in_block, bool temp, struct dry_run *dry, struct err *err)
+{
+    struct gathered rows = {0};
+    enum status st = ST_OK;
+
+    arena_init(&rows.mem, s->pool.budget);
+    if (stmt->kind == STMT_CREATE_TABLE_AS) {
+        TRY(gather_columns(s, stmt, &rows, err));
+        env.rows = &rows.rows;
+    }
+    if (temp || s->local != NULL)
+        env.temp_catalog = catalog_ref(s->catalog);
+    if (temp)
+        env.temp_id = &s->next_temp_id;
+    else if (session_asks_temp(s, stmt))
+        env.local = s->local;
+    if (!rows.skip)
+        st = dry_run_statement(dry, &env, dry_run_host_of(s, in_block), stmt, err);
+    catalog_unref(env.temp_catalog);
+    if (st == ST_OK && dry->changes && in_block && !temp)
+        st = check_would_be_unused(s, stmt, dry, err);
+out:
+    gathered_fini(&rows);
+    return st;
+}
+
+/* With `dry`, the change is only tried. */
+static enum status try_ddl(struct session *s, const struct stmt *stmt, struct dry_run *dry,
+                           char *tag, size_t size, struct err *err)
 {
     struct gathered rows = {.spill_dir = s->db->opts.spill_dir};
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
@@ -588,19 +681,17 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     arena_init(&rows.mem, s->pool.budget);
     session_thin_catalogs(s);
     TRY(session_catalog(s, err)); /* says who runs it */
-    TRY(check_writable(s, stmt, err));
+    TRY(dry == NULL ? check_writable(s, stmt, err) : ST_OK);
     TRY(session_check_building(s, stmt, err));
-    if (s->who.shown.role == 0) /* nobody owns anything */
-        return err_set(
-            err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-            "permission denied: role \"%s\" no longer exists or is no longer granted to you",
-            session_chosen_role(s));
+    TRY(check_has_role(s, err));
     TRY(in_block ? check_allowed_in_block(stmt, err) : ST_OK);
     if (stmt->kind == STMT_PLACEMENT)
         TRY(s->db->hooks->check_placement(s, stmt->placement->policy, err));
     TRY(copied_placement_check_like(s, stmt, err));
     TRY(session_is_temp(s, stmt, &temp, err));
     TRY(temp ? restriction_check_temp(s, err) : ST_OK);
+    if (dry != NULL)
+        return run_dry(s, stmt, env, in_block, temp, dry, err);
     audited = temp ? 0 : audit_begin_statement(s, stmt);
     s->last = false;
     s->batch.kept |= !in_block;
@@ -637,7 +728,7 @@ static enum status try_ddl(struct session *s, const struct stmt *stmt, char *tag
     if (env.rows != NULL && changed && !stmt->create_as->no_data && !is_refresh(stmt))
         (void)snprintf(tag, size, "SELECT %zu", count_gathered(&rows));
 out:
-    if (st == ST_REJECT && may_show_values(err))
+    if (st == ST_REJECT && dry == NULL && may_show_values(err))
         session_audit_change(s, stmt);
     audit_end_change(s, audited, changed, st, err);
     catalog_unref(with_temp);
@@ -649,7 +740,7 @@ out:
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err)
 {
-    enum status st = try_ddl(s, stmt, tag, size, err);
+    enum status st = try_ddl(s, stmt, NULL, tag, size, err);
 
     for (int i = 1; st == ST_REJECT && is_refresh(stmt) && s->state == SESSION_IDLE &&
                     s->txn == NULL && i < AUTOCOMMIT_TRIES && err != NULL &&
@@ -657,7 +748,13 @@ enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, s
          i++) {
         session_back_off(s, i);
         err_clear(err);
-        st = try_ddl(s, stmt, tag, size, err);
+        st = try_ddl(s, stmt, NULL, tag, size, err);
     }
     return st;
+}
+
+enum status session_dry_run(struct session *s, const struct stmt *stmt, struct dry_run *dry,
+                            struct err *err)
+{
+    return try_ddl(s, stmt, dry, NULL, 0, err);
 }

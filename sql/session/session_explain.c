@@ -8,7 +8,9 @@
 #include "base/clock.h"
 #include "base/memory_guard.h"
 #include "sql/catalog/names.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/plan/explain.h"
+#include "sql/session/explain_change.h"
 #include "sql/session/statement_log.h"
 
 struct explained {
@@ -183,6 +185,11 @@ enum status session_explain(struct session *s, const struct explain_stmt *t,
                       "EXPLAIN (FORMAT %s) is not supported", t->format);
         return err_hint(err, "Use FORMAT TEXT or FORMAT JSON.");
     }
+    if (stmt_has(t->stmt, STMT_IS_SCHEMA_CHANGE))
+        return explain_change(s, t, explains_as_json(t), out, err);
+    if (t->violations_max > 0 && (stmt_is_planned(t->stmt) || t->stmt->kind == STMT_EXECUTE))
+        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                       "EXPLAIN option VIOLATIONS requires a schema change");
     if (t->stmt->kind == STMT_EXECUTE)
         return explain_execute(s, t, out, err);
     prepared_init_inner(s, &p, t->stmt);

@@ -59,7 +59,7 @@ static enum status check_concurrently(const struct create_as_stmt *refresh, cons
                          "the materialized view.");
 }
 
-static enum status find_refreshed(struct session *s, const struct create_as_stmt *refresh,
+enum status session_check_refresh(struct session *s, const struct create_as_stmt *refresh,
                                   const struct table **out, struct err *err)
 {
     const struct object *o = names_find(s->catalog, s->env.path, &refresh->name);
@@ -92,7 +92,7 @@ enum status session_find_refreshed(struct session *s, const struct create_as_stm
 {
     enum status st;
 
-    TRY(find_refreshed(s, refresh, out, err));
+    TRY(session_check_refresh(s, refresh, out, err));
     while (s->txn != NULL && s->mode == TXN_READ_WRITE && !catalog_is_temp((*out)->id)) {
         const struct table_lock lock = {(*out)->id, TABLE_EXCLUSIVE};
 
@@ -102,7 +102,7 @@ enum status session_find_refreshed(struct session *s, const struct create_as_stm
         session_limit_waits(s);
         TRY(txn_exclude_tables(s->txn, &lock, 1, TABLE_QUEUES, NULL, err));
         TRY(session_catalog(s, err));
-        TRY(find_refreshed(s, refresh, out, err));
+        TRY(session_check_refresh(s, refresh, out, err));
     }
 out:
     return session_check_timeout(s, st, err);

@@ -14,6 +14,9 @@ enum status session_check_matview(struct session *s, const struct stmt *stmt, st
                                   const struct view_def **out, struct err *err) MRD_CHECKED;
 /* REFRESH: finds the view, and checks that the session's role may refresh it in this way. The
  * result points into the session's catalog. */
+enum status session_check_refresh(struct session *s, const struct create_as_stmt *refresh,
+                                  const struct table **out, struct err *err) MRD_CHECKED;
+/* The same, and in a transaction it waits for other refreshes of the view. */
 enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
                                    const struct table **out, struct err *err) MRD_CHECKED;
 

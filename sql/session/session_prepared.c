@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/session/current_of.h"
 #include "sql/session/literal_pin.h"
 #include "sql/session/route_key.h"
@@ -165,10 +166,12 @@ static bool inner_query(const struct stmt *stmt, struct stmt *out)
         *out = (struct stmt){.kind = STMT_SELECT, .select = stmt->declare->select};
         return true;
     }
-    if (stmt != NULL && stmt->max_param > 0)
-        inner = stmt->kind == STMT_EXPLAIN           ? stmt->explain->stmt
-                : stmt->kind == STMT_CREATE_TABLE_AS ? stmt->create_as->query
-                                                     : NULL;
+    if (stmt == NULL || stmt->max_param == 0)
+        return false;
+    if (stmt->kind == STMT_EXPLAIN)
+        inner = stmt = stmt->explain->stmt;
+    if (stmt->kind == STMT_CREATE_TABLE_AS)
+        inner = stmt->create_as->query;
     if (!stmt_is_planned(inner))
         return false;
     *out = *inner;

@@ -3,11 +3,12 @@
 
 #include "base/check.h"
 #include "sql/catalog/names.h"
+#include "sql/session/explain_change.h"
 #include "sql/session/session_int.h"
 
-/* Names in them are looked for in the new schema first. */
+/* Names in them are looked for in the new schema first. With `dry`, they are only tried. */
 static enum status create_elements(struct session *s, const struct schema_stmt *schema,
-                                   struct err *err)
+                                   struct dry_run *dry, struct err *err)
 {
     /* So a table may stand behind a view of it, and a sequence behind a default. */
     static const enum stmt_kind order[] = {STMT_CREATE_SEQUENCE, STMT_CREATE_TABLE,
@@ -31,7 +32,8 @@ static enum status create_elements(struct session *s, const struct schema_stmt *
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
         for (size_t i = 0; i < schema->n_elements; i++)
             if (schema->elements[i]->kind == order[k])
-                TRY(session_ddl(s, schema->elements[i], tag, sizeof tag, err));
+                TRY(dry != NULL ? session_dry_run(s, schema->elements[i], dry, err)
+                                : session_ddl(s, schema->elements[i], tag, sizeof tag, err));
 out:
     s->env.path = own;
     arena_fini(&mem);
@@ -73,7 +75,7 @@ static enum status create_with_elements(struct session *s, const void *arg, stru
     char tag[64];
     enum status st = session_ddl(s, stmt, tag, sizeof tag, err);
 
-    return st == ST_OK ? create_elements(s, stmt->schema, err) : st;
+    return st == ST_OK ? create_elements(s, stmt->schema, NULL, err) : st;
 }
 
 enum status session_create_schema(struct session *s, const struct stmt *stmt, char *tag,
@@ -83,4 +85,21 @@ enum status session_create_schema(struct session *s, const struct stmt *stmt, ch
         return session_ddl(s, stmt, tag, size, err);
     (void)snprintf(tag, size, "%s", stmt_tag(stmt));
     return session_atomic_ddl(s, create_with_elements, stmt, err);
+}
+
+enum status session_dry_run_schema(struct session *s, const struct stmt *stmt, struct dry_run *dry,
+                                   struct err *err)
+{
+    const struct batch around = s->batch;
+    enum status st;
+
+    if (stmt->schema->n_elements > 0) { /* as in session_atomic_ddl() */
+        s->batch.several = true;
+        s->batch.apart = false;
+    }
+    st = session_dry_run(s, stmt, dry, err);
+    if (st == ST_OK)
+        st = create_elements(s, stmt->schema, dry, err);
+    s->batch = around;
+    return st;
 }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
+#include "sql/session/explain_change.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/local.h"
 
@@ -241,9 +242,13 @@ static enum status charge_tenants(void *tenancy, size_t bytes, struct err *err)
     return tenancy_charge_temp(tenancy, (int64_t)bytes, err);
 }
 
+size_t session_temp_storage(const struct session *s)
+{
+    return s->db->opts.temp_storage != 0 ? s->db->opts.temp_storage : DEFAULT_TEMP_STORAGE;
+}
+
 static enum status open_store(struct session *s, struct err *err)
 {
-    const size_t limit = s->db->opts.temp_storage;
     uint8_t first;
     struct buf key = {0};
 
@@ -254,8 +259,7 @@ static enum status open_store(struct session *s, struct err *err)
     first = key.ptr[0];
     buf_fini(&key);
     s->local = txn_local_new(first, s->pool.budget / BUDGET_SHARE);
-    s->local->limits = (struct local_limits){limit != 0 ? limit : DEFAULT_TEMP_STORAGE,
-                                             charge_tenants, &s->tenancy};
+    s->local->limits = (struct local_limits){session_temp_storage(s), charge_tenants, &s->tenancy};
     s->temp_rules = text_rules_now();
     if (s->next_temp_id == 0) {
         s->next_temp_id = CATALOG_TEMP + 1;

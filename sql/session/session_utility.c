@@ -17,6 +17,7 @@
 #include "sql/reject.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
+#include "sql/session/explain_change.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/password_policy.h"
 #include "sql/session/redo_changes.h"
@@ -553,6 +554,16 @@ static enum status do_txn(struct session *s, const struct txn_stmt *t, char *tag
     return st;
 }
 
+enum status session_check_role_values(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    if (stmt->kind != STMT_ROLE)
+        return ST_OK;
+    if (stmt->role->setting == NULL)
+        return password_policy_check(s, stmt->role, err);
+    return protection_is_set_by(stmt->role) ? ST_OK
+                                            : session_check_setting(s, stmt->role->setting, err);
+}
+
 static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                           struct err *err)
 {
@@ -563,11 +574,7 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
         return st;
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
-    if (stmt->kind == STMT_ROLE && stmt->role->setting != NULL)
-        st = protection_is_set_by(stmt->role) ? ST_OK
-                                              : session_check_setting(s, stmt->role->setting, err);
-    else if (stmt->kind == STMT_ROLE)
-        st = password_policy_check(s, stmt->role, err);
+    st = session_check_role_values(s, stmt, err);
     if (st != ST_OK)
         return st;
     if (stmt->kind == STMT_TRUNCATE)

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "sql/parse/ast_explain.h"
 #include "sql/parse/fingerprint.h"
 #include "sql/parse/redact.h"
 #include "sql/session/session_int.h"
@@ -22,7 +23,7 @@ char *statement_log_text(const struct stmt *stmt, const char *source)
     struct arena mem;
     char *result;
 
-    if (stmt_has(stmt, STMT_HAS_SECRETS)) {
+    if (stmt_has(stmt->kind == STMT_EXPLAIN ? stmt->explain->stmt : stmt, STMT_HAS_SECRETS)) {
         fingerprint_normalize(text, STATEMENT_LOG_TEXT_MAX, &normalized);
         text = buf_bytes(&normalized);
     }
