@@ -34,11 +34,11 @@
     " UNION ALL SELECT inhrelid FROM pg_inherits JOIN t ON inhparent = id)"
 
 /* Whoever may create a trigger chooses its condition, and the catalog does not name its author. */
-#define TABLE_TRIGGERS                                                                            \
-    WITH_PARTITIONS                                                                               \
-        " SELECT 'can create the trigger of ' || relname, r.oid FROM t"                           \
-        " JOIN pg_trigger ON tgrelid = id JOIN pg_class c ON c.oid = id, " ORDINARY_ROLES " AS r" \
-        " WHERE NOT tgisinternal AND has_table_privilege(r.oid, c.oid, 'TRIGGER')"
+#define TABLE_TRIGGERS                                                                        \
+    WITH_PARTITIONS                                                                           \
+    " SELECT 'can create the trigger of ' || relname, r.oid FROM t"                           \
+    " JOIN pg_trigger ON tgrelid = id JOIN pg_class c ON c.oid = id, " ORDINARY_ROLES " AS r" \
+    " WHERE NOT tgisinternal AND has_table_privilege(r.oid, c.oid, 'TRIGGER')"
 
 #define TABLE_CONTROL \
     WITH_PARTITIONS " SELECT 'owns ' || relname, relowner FROM t JOIN pg_class c ON c.oid = id"
