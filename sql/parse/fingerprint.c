@@ -126,6 +126,29 @@ static int kind_among_keys(struct fingerprint *f, struct bytes text, const struc
     return kind;
 }
 
+/* Applications keep secrets in parameters of their own, whose names have a dot. SET also takes
+ * their values as words, which must count as constants. */
+static int kind_in_setting(struct fingerprint *f, const struct token *t, int kind)
+{
+    bool ends_name = kind == TK_EQ || kind == TK_TO;
+
+    if (f->setting == SETTING_VALUE) {
+        f->setting = SETTING_AFTER_VALUE;
+        return kind == TK_DEFAULT || kind == TK_MINUS || kind == TK_PLUS ? kind : TK_SCONST;
+    }
+    if (kind == TK_UPDATE || f->setting == SETTING_NEVER)
+        f->setting = SETTING_NEVER;
+    else if (kind == TK_SET)
+        f->setting = SETTING_NAME;
+    else if (f->setting == SETTING_AFTER_VALUE)
+        f->setting = kind == TK_COMMA ? SETTING_VALUE : SETTING_NONE;
+    else if (ends_name || kind == TK_LP)
+        f->setting = ends_name && f->setting == SETTING_DOTTED_NAME ? SETTING_VALUE : SETTING_NONE;
+    else if (kind == TK_DOT || (kind == TK_ID && strchr(t->str, '.') != NULL))
+        f->setting = SETTING_DOTTED_NAME;
+    return kind;
+}
+
 static uint64_t hash_token(uint64_t hash, struct bytes text, const struct token *t, int kind)
 {
     if (is_constant(kind)) {
@@ -146,6 +169,8 @@ bool fingerprint_add(struct fingerprint *f, struct bytes text, const struct toke
 
     if (f->key_lists != 0 || kind == TK_BY || kind == TK_ON || f->previous[0] == KIND_OPENS_KEYS)
         kind = kind_among_keys(f, text, t, kind);
+    if (f->setting != SETTING_NONE || kind == TK_SET || kind == TK_UPDATE)
+        kind = kind_in_setting(f, t, kind);
     if (f->list == LIST_NONE)
         begin_list(f, t->kind);
     else if (f->depth == f->list_depth)

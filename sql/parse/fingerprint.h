@@ -3,8 +3,9 @@
  *
  * The fingerprint is a hash of the tokens. Constants and parameters all count as the same token. Of
  * IN (constant, ...), ARRAY[constant, ...] and VALUES (...), ... only the first item counts. A
- * column's position, as in ORDER BY 1, is no constant. The hash
- * does not depend on the grammar's token numbers, so all releases agree on it. Pure functions.
+ * column's position, as in ORDER BY 1, is no constant, and the word in SET app.key = word is one.
+ * The hash does not depend on the grammar's token numbers, so all releases agree on it. Pure
+ * functions.
  */
 #ifndef MRD_SQL_FINGERPRINT_H
 #define MRD_SQL_FINGERPRINT_H
@@ -20,6 +21,14 @@ struct fingerprint {
     int list_depth;     /* depth of the commas of the current list */
     enum { LIST_NONE, LIST_OF_CONSTANTS, LIST_OF_ROWS } list;
     bool skipping; /* past the first item of that list */
+    enum {
+        SETTING_NONE,
+        SETTING_NEVER, /* the statement has an UPDATE, whose SET names columns */
+        SETTING_NAME,
+        SETTING_DOTTED_NAME,
+        SETTING_VALUE,
+        SETTING_AFTER_VALUE
+    } setting; /* where the next token is in SET name = value, ... */
 };
 
 /* Adds the next token of `text`. Returns false if the token does not count. */
