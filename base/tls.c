@@ -38,6 +38,7 @@ struct tls {
     struct binding binding;
     struct tls_context *context;
     uint32_t generation; /* of the context, when the peer was last found not to be revoked */
+    struct tls_refusal *refusal; /* owned; NULL unless the peer's certificate was refused */
 };
 
 /* The oldest complaint is the cause; the queue is the thread's, and empty afterwards. */
@@ -108,15 +109,26 @@ static bool is_revoked(struct tls_context *x, STACK_OF(X509) * chain)
     return revoked;
 }
 
+static void note_refusal(struct tls *t, const X509 *cert, bool is_revoked)
+{
+    if (t->refusal == NULL)
+        t->refusal = xcalloc(1, sizeof *t->refusal);
+    tls_identity_of(cert, &t->refusal->claimed);
+    t->refusal->is_revoked = is_revoked;
+}
+
 /* OpenSSL calls this for each certificate of a peer's chain, last for the peer's own. */
 static int verify_peer(int is_valid, X509_STORE_CTX *check)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx());
+    struct tls *t = SSL_get_app_data(ssl);
 
-    if (!is_valid || X509_STORE_CTX_get_error_depth(check) > 0 ||
-        !is_revoked(SSL_get_app_data(ssl), X509_STORE_CTX_get0_chain(check)))
+    if (is_valid && (X509_STORE_CTX_get_error_depth(check) > 0 ||
+                     !is_revoked(t->context, X509_STORE_CTX_get0_chain(check))))
         return is_valid;
-    X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    if (is_valid)
+        X509_STORE_CTX_set_error(check, X509_V_ERR_CERT_REVOKED);
+    note_refusal(t, X509_STORE_CTX_get0_cert(check), is_valid);
     return 0;
 }
 
@@ -322,7 +334,7 @@ struct tls *tls_new(struct tls_context *x)
     t->out = BIO_new(BIO_s_mem());
     ASSERT(t->ssl != NULL && t->in != NULL && t->out != NULL); /* memory */
     t->context = x;
-    ASSERT(SSL_set_app_data(t->ssl, x) == 1); /* memory */
+    ASSERT(SSL_set_app_data(t->ssl, t) == 1); /* memory */
     SSL_set_bio(t->ssl, t->in, t->out);
     SSL_set_accept_state(t->ssl);
     return t;
@@ -341,7 +353,13 @@ void tls_free(struct tls *t)
     if (t == NULL)
         return;
     SSL_free(t->ssl);
+    free(t->refusal);
     free(t);
+}
+
+const struct tls_refusal *tls_refusal(const struct tls *t)
+{
+    return t != NULL ? t->refusal : NULL;
 }
 
 void tls_put(struct tls *t, struct bytes received)
@@ -398,8 +416,10 @@ static bool has_been_revoked(struct tls *t)
 
     if (generation == t->generation)
         return false;
-    if (is_revoked(t->context, SSL_get0_verified_chain(t->ssl)))
+    if (is_revoked(t->context, SSL_get0_verified_chain(t->ssl))) {
+        note_refusal(t, SSL_get0_peer_certificate(t->ssl), true);
         return true;
+    }
     t->generation = generation;
     return false;
 }

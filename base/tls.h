@@ -73,6 +73,13 @@ bool tls_peer_identity(const struct tls *t, struct tls_identity *out);
 bool tls_context_identify(struct tls_context *x, const struct bytes *chain, size_t n,
                           struct tls_identity *out);
 
+struct tls_refusal {
+    struct tls_identity claimed; /* which the peer has not proved */
+    bool is_revoked;             /* otherwise it is invalid */
+};
+/* Returns NULL unless the peer's certificate has ended the connection. `t` may be NULL. */
+const struct tls_refusal *tls_refusal(const struct tls *t);
+
 /* What came from the peer. */
 void tls_put(struct tls *t, struct bytes received);
 size_t tls_waiting(const struct tls *t); /* bytes of it that have not been read */

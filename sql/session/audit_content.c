@@ -10,6 +10,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/option_value.h"
 #include "sql/parse/stmt_kinds.h"
+#include "sql/services/objectives/objective_setting.h"
 #include "sql/services/quota/quota_setting.h"
 #include "sql/settings/settings.h"
 
@@ -108,7 +109,7 @@ static void put_attributes(struct content *c, const struct role_stmt *s)
 static bool may_hold_secret(const char *name)
 {
     return strchr(name, '.') != NULL && !settings_is_restricted(name) &&
-           quota_kind_of(name) == QUOTA_KINDS;
+           quota_kind_of(name) == QUOTA_KINDS && !objective_is_setting(name);
 }
 
 static void put_setting(struct content *c, const struct role_stmt *s)

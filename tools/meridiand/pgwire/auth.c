@@ -230,3 +230,17 @@ void auth_log_outcome(struct conn *c, const struct login_attempt *a, const struc
         login_log_refused(c->f->logins, a, "no_session", failure->sqlstate);
     }
 }
+
+/* The handshake precedes the names of the user and the database, so they are empty. */
+void auth_log_certificate(struct conn *c)
+{
+    const struct tls_refusal *refusal = tls_refusal(c->w.tls);
+    struct login_attempt a = {
+        .port = &sql_port, .client = c->peer, .uses_tls = true, .user = "", .database = ""};
+
+    if (refusal == NULL)
+        return;
+    a.identity = refusal->claimed.distinguished_name;
+    login_log_refused(c->f->logins, &a,
+                      refusal->is_revoked ? "revoked_certificate" : "invalid_certificate", NULL);
+}

@@ -603,6 +603,7 @@ void frontend_leave(struct conn *c)
     struct frontend *f = c->f;
 
     ASSERT(c->s == NULL);
+    auth_log_certificate(c);
     pthread_mutex_lock(&f->mu);
     if (c->prev != NULL)
         c->prev->next = c->next;

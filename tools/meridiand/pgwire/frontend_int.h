@@ -191,6 +191,8 @@ enum status auth_check_session(struct conn *c, const struct login_attempt *a,
                                const struct session *s, struct err *err) MRD_CHECKED;
 /* Logs whether an authenticated client got its session. `failure` is NULL if it did. */
 void auth_log_outcome(struct conn *c, const struct login_attempt *a, const struct err *failure);
+/* Logs a refusal if the client's certificate has ended the connection. */
+void auth_log_certificate(struct conn *c);
 
 /* reply.c. sql_sink.leave: */
 bool reply_may_leave(void *arg, struct txn_told *out);
