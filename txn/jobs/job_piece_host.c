@@ -71,15 +71,16 @@ bool piece_publish(struct job_task *task)
 {
     struct piece_host *h = task->jobs->piece_host;
     const struct job *job = &task->s.job;
-    bool is_done = bytes_eq(job->at, task->piece->final_at);
+    bool is_done = bytes_starts(job->at, task->piece->final_at);
 
     pthread_mutex_lock(&h->mu);
     buf_assign(&task->piece->row, buf_bytes(&task->next_row));
     pthread_mutex_unlock(&h->mu);
     job_task_set_status(task, job->waits_for);
     if (is_done)
-        log_event(task->jobs->o.log, LOG_INFO, "job.piece_ended", "job=%llu done=%llu",
-                  (unsigned long long)job->id, (unsigned long long)job->n_done);
+        log_event(task->jobs->o.log, job->n_done > 0 ? LOG_INFO : LOG_DEBUG, "job.piece_ended",
+                  "job=%llu done=%llu", (unsigned long long)job->id,
+                  (unsigned long long)job->n_done);
     return !is_done && !job_ended(job);
 }
 
@@ -143,8 +144,9 @@ void piece_host_round(struct jobs *j)
 }
 
 /* A job always gets its first piece, so that one whose rows are slow or locked delays no other. */
-static bool has_room_locked(const struct jobs *j, struct run_id run)
+static bool has_room_locked(const struct jobs *j, const struct assignment *a)
 {
+    const size_t own_max = jobs_kind(j, a->job.kind)->tasks_max;
     const struct piece_host *h = j->piece_host;
     size_t limit = (admission_count_cpus() + 1) / 2, n_all = 0, n_own = 0;
 
@@ -154,8 +156,10 @@ static bool has_room_locked(const struct jobs *j, struct run_id run)
         bool runs = !atomic_load(&h->items[i]->task->over);
 
         n_all += runs;
-        n_own += runs && is_of_run(h->items[i], run);
+        n_own += runs && is_of_run(h->items[i], a->run);
     }
+    if (own_max != 0 && n_own >= own_max)
+        return false;
     return n_all < PIECES_MAX && (n_own == 0 || n_all < limit);
 }
 
@@ -198,7 +202,7 @@ static void start_assigned_locked(struct jobs *j, const struct assignment *a)
     for (size_t i = 0; i < a->n; i++) {
         if (find_locked(j->piece_host, a->run, a->items[i].id) != NULL)
             continue;
-        if (!has_room_locked(j, a->run))
+        if (!has_room_locked(j, a))
             return;
         start_locked(j, a, &a->items[i]);
     }

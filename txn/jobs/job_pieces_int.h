@@ -13,8 +13,8 @@
 #ifndef MRD_TXN_JOBS_JOB_PIECES_INT_H
 #define MRD_TXN_JOBS_JOB_PIECES_INT_H
 
-#include "txn/jobs/job_pieces.h"
 #include "txn/jobs/job_rpc.h"
+#include "txn/jobs/job_spread.h"
 #include "txn/jobs/jobs_int.h"
 
 enum { ASSIGNMENT_FORMAT = 1, PIECE_POLL_MS = 1000 };
@@ -29,8 +29,5 @@ void piece_host_free(struct jobs *j);
 /* Publishes the slice's job row. Returns whether the piece has more to do. */
 bool piece_publish(struct job_task *task);
 void piece_note_over(struct job_task *task);
-
-/* job_spread.c */
-void job_spread_free(struct job_spread *spread); /* NULL is fine; cancels its requests */
 
 #endif

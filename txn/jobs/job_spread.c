@@ -1,9 +1,12 @@
 /* The task of a spread job: it assigns the pieces to nodes, and saves their progress. */
+#include "txn/jobs/job_spread.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/mutant.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "txn/admin/tablet_list.h"
@@ -18,7 +21,8 @@ enum {
     NODE_PIECES_MAX = 128, /* in one assignment */
     LOCATION_S = 60, /* after that, the leader of a piece that has not started is found again */
     REPLY_MS = 5 * PIECE_POLL_MS,
-    PAUSE_MS = 200 /* after a node has failed, or a piece was interrupted */
+    PAUSE_MS = 200,      /* after a node has failed, or a piece was interrupted */
+    FIND_PAUSE_MS = 1000 /* after the leaders could not be found */
 };
 
 struct spread_node {
@@ -32,11 +36,17 @@ struct spread_node {
 };
 
 struct job_spread {
+    struct job_task *task;
+    struct buf head; /* of every assignment */
+    struct buf final_at;
+    void (*take_result)(void *arg, struct bytes result);
+    void *arg;
     struct piece_list list;
     uint64_t run, n_ids;
     struct job_calls *calls; /* owned */
     ARRAY_OF(struct spread_node)
-    char status[256]; /* why some pieces have no node */
+    char status[256];  /* why some pieces have no node */
+    int64_t find_mono; /* no leader is sought before */
 };
 
 tstamp job_slice_earliest(const struct job_slice *s)
@@ -49,56 +59,93 @@ bool job_is_spread(const struct job_slice *s)
     return s->task->spread != NULL || (s->job.at.len > 0 && s->job.at.ptr[0] == JOB_SPREAD_FORMAT);
 }
 
+bool job_can_spread(const struct job_task *task)
+{
+    const struct jobs *j = task->jobs;
+
+    return j->piece_host != NULL && task->piece == NULL &&
+           (version_allows(txn_cluster_version(j->o.space), FEATURE_HEADS) ||
+            MUTATED(pieces_before_finalization));
+}
+
 bool job_may_spread(const struct job_slice *s)
 {
-    const struct jobs *j = s->task->jobs;
+    return job_can_spread(s->task) && s->job.at.len == 0 && s->task->scratch == NULL;
+}
 
-    return j->piece_host != NULL && s->task->piece == NULL && s->job.at.len == 0 &&
-           s->task->scratch == NULL &&
-           version_allows(txn_cluster_version(j->o.space), FEATURE_HEADS);
+static void send_to(struct job_spread *spread, node_id node, struct bytes assignment)
+{
+    job_calls_send(spread->calls, node, assignment,
+                   REPLY_MS * (int64_t)NS_PER_MS + jobs_lease_ns(spread->task->jobs) / 4);
 }
 
 void job_spread_free(struct job_spread *spread)
 {
     if (spread == NULL)
         return;
-    job_calls_free(spread->calls);
-    for (size_t i = 0; i < spread->n; i++)
+    for (size_t i = 0; i < spread->n; i++) {
+        /* A cancellation does not reach the pieces of a node that has already replied. */
+        if (spread->list.first != NULL && !MUTATED(pieces_outlive_spread))
+            send_to(spread, spread->items[i].node, buf_bytes(&spread->head));
         buf_fini(&spread->items[i].request);
+    }
+    job_calls_free(spread->calls);
     ARRAY_FINI(spread);
     piece_list_fini(&spread->list);
+    buf_fini(&spread->head);
+    buf_fini(&spread->final_at);
     free(spread);
 }
 
-static void end_spread(struct job_task *task)
+static void encode_head(struct job_spread *spread, const struct job_spread_order *order)
 {
-    job_spread_free(task->spread);
-    task->spread = NULL;
+    struct job job = spread->task->s.job;
+    struct buf row = {0};
+
+    job.kind = order->kind;
+    job.args = order->args;
+    job.at = bytes_of(NULL, 0);
+    job.waits_for = "";
+    err_clear(&job.error);
+    job_encode(&row, &job);
+    buf_put_u8(&spread->head, ASSIGNMENT_FORMAT);
+    buf_put_u32(&spread->head, spread->task->jobs->o.node);
+    buf_put_u64(&spread->head, spread->run);
+    buf_put_u64(&spread->head, job.id);
+    buf_put_bytes(&spread->head, buf_bytes(&row));
+    buf_put_bytes(&spread->head, order->final_at);
+    buf_fini(&row);
 }
 
-/* Continues from the job's row, unless that is for other keys. */
-static enum status begin_spread(struct job_slice *s, struct key_span keys, struct err *err)
+enum status job_spread_open(struct job_task *task, const struct job_spread_order *order,
+                            struct job_spread **out, struct err *err)
 {
-    struct jobs *j = s->task->jobs;
+    struct jobs *j = task->jobs;
     struct job_spread *spread;
     struct piece_list list = {0};
 
+    ASSERT(task->piece == NULL && order->final_at.len > 0 && !key_span_is_empty(order->keys));
     if (j->piece_host == NULL)
         return err_set(err, ST_RETRY, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "node %u cannot run the pieces of a job", j->o.node);
-    if (s->job.at.len > 0 && !piece_list_decode(s->job.at, &list)) {
+    if (order->saved.len > 0 && !piece_list_decode(order->saved, &list)) {
         piece_list_fini(&list);
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                       "job %llu has a malformed list of pieces", (unsigned long long)s->job.id);
+                       "job %llu has a malformed list of pieces", (unsigned long long)task->id);
     }
-    if (s->job.at.len == 0 || !piece_list_has_keys(&list, keys)) {
+    if (order->saved.len == 0 || !piece_list_has_keys(&list, order->keys)) {
         piece_list_fini(&list);
-        piece_list_init(&list, keys);
+        piece_list_init(&list, order->keys);
     }
-    s->task->spread = spread = xcalloc(1, sizeof *spread);
+    *out = spread = xcalloc(1, sizeof *spread);
+    spread->task = task;
+    spread->take_result = order->take_result;
+    spread->arg = order->arg;
     spread->list = list;
     spread->run = (j->o.incarnation << 32) + atomic_fetch_add(&j->n_spreads, 1);
     spread->calls = job_calls_new(piece_host_rpc(j));
+    buf_assign(&spread->final_at, order->final_at);
+    encode_head(spread, order);
     return ST_OK;
 }
 
@@ -139,10 +186,10 @@ static void assign(struct job_spread *spread, struct piece *p, const struct txn_
     p->located_mono = now;
 }
 
-static enum status find_leaders(struct job_slice *s, struct err *err)
+static enum status find_leaders(struct job_spread *spread, struct err *err)
 {
-    const struct txn_patience how = {jobs_slice_deadline(s->task->jobs), s->stop};
-    struct job_spread *spread = s->task->spread;
+    struct jobs *j = spread->task->jobs;
+    const struct txn_patience how = {jobs_slice_deadline(j), &spread->task->stop};
     const struct piece *end = window_end(&spread->list);
     struct key_spans spans = {0};
     struct txn_tablets tablets;
@@ -156,8 +203,7 @@ static enum status find_leaders(struct job_slice *s, struct err *err)
             *ARRAY_PUSH(&spans) = piece_span(p);
     if (spans.n == 0)
         goto out;
-    TRY(txn_tablets_of_spans(s->task->jobs->o.space, spans.items, spans.n, &how, &mem, &tablets,
-                             err));
+    TRY(txn_tablets_of_spans(j->o.space, spans.items, spans.n, &how, &mem, &tablets, err));
     for (struct piece *p = spread->list.first; p != end; p = p->next) {
         size_t i = txn_tablets_find(&tablets, buf_bytes(&p->start));
 
@@ -183,27 +229,8 @@ static struct spread_node *node_of(struct job_spread *spread, node_id node)
     return &spread->items[spread->n - 1];
 }
 
-static void begin_request(const struct job_slice *s, struct bytes final_at, struct buf *out)
+static void send_assignments(struct job_spread *spread)
 {
-    struct job job = s->job;
-    struct buf row = {0};
-
-    job.at = bytes_of(NULL, 0);
-    job.waits_for = "";
-    job_encode(&row, &job);
-    buf_reset(out);
-    buf_put_u8(out, ASSIGNMENT_FORMAT);
-    buf_put_u32(out, s->task->jobs->o.node);
-    buf_put_u64(out, s->task->spread->run);
-    buf_put_u64(out, job.id);
-    buf_put_bytes(out, buf_bytes(&row));
-    buf_put_bytes(out, final_at);
-    buf_fini(&row);
-}
-
-static void send_assignments(const struct job_slice *s, struct bytes final_at)
-{
-    struct job_spread *spread = s->task->spread;
     const struct piece *end = window_end(&spread->list);
     int64_t now = mono_now();
 
@@ -213,7 +240,7 @@ static void send_assignments(const struct job_slice *s, struct bytes final_at)
         if (n == NULL || n->is_called || now < n->pause_mono || n->n_pieces == NODE_PIECES_MAX)
             continue;
         if (n->n_pieces++ == 0)
-            begin_request(s, final_at, &n->request);
+            buf_assign(&n->request, buf_bytes(&spread->head));
         buf_put_u64(&n->request, p->id);
         key_span_put(&n->request, piece_span(p));
         buf_put_bytes(&n->request, buf_bytes(&p->at));
@@ -221,8 +248,7 @@ static void send_assignments(const struct job_slice *s, struct bytes final_at)
     }
     for (struct spread_node *n = spread->items; n < spread->items + spread->n; n++) {
         if (n->n_pieces > 0)
-            job_calls_send(spread->calls, n->node, buf_bytes(&n->request),
-                           REPLY_MS * (int64_t)NS_PER_MS + jobs_lease_ns(s->task->jobs) / 4);
+            send_to(spread, n->node, buf_bytes(&n->request));
         else if (!n->is_called && now >= n->pause_mono)
             n->status[0] = '\0'; /* it has no pieces left */
         n->is_called |= n->n_pieces > 0;
@@ -245,8 +271,9 @@ static struct piece **find_piece(struct piece_list *l, node_id node, uint64_t id
 
 /* Takes the state of one piece from a reply. Returns the piece's error if it has failed. */
 static enum status take_report(struct job_spread *spread, struct spread_node *n, struct rd *in,
-                               struct bytes final_at, struct arena *mem, struct err *err)
+                               struct arena *mem, struct err *err)
 {
+    const struct bytes final_at = buf_bytes(&spread->final_at);
     struct piece **place = find_piece(&spread->list, n->node, rd_u64(in)), *p;
     bool is_over = rd_u8(in) != 0;
     struct bytes row = rd_bytes(in), status = rd_bytes(in);
@@ -267,7 +294,10 @@ static enum status take_report(struct job_spread *spread, struct spread_node *n,
     if (n->status[0] == '\0' && status.len > 0)
         (void)snprintf(n->status, sizeof n->status, "%.*s", (int)status.len,
                        (const char *)status.ptr);
-    if (bytes_eq(job.at, final_at)) {
+    if (bytes_starts(job.at, final_at)) {
+        if (spread->take_result != NULL)
+            spread->take_result(spread->arg,
+                                bytes_of(job.at.ptr + final_at.len, job.at.len - final_at.len));
         piece_list_end(&spread->list, place);
     } else if (is_over) { /* J4: a new task continues from what was reported */
         p->node = 0;
@@ -289,16 +319,15 @@ static void note_failure(struct job_spread *spread, struct spread_node *n, const
             p->located_mono = 0;
 }
 
-static enum status take_reply(struct job_slice *s, struct bytes final_at, struct err *err)
+static enum status take_reply(struct job_spread *spread, struct err *err)
 {
-    struct job_spread *spread = s->task->spread;
     struct job_reply reply;
     struct spread_node *n;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
-    TRY(job_calls_next(spread->calls, s->stop, &mem, &reply, err));
+    TRY(job_calls_next(spread->calls, &spread->task->stop, &mem, &reply, err));
     n = node_of(spread, reply.node);
     n->is_called = false;
     n->status[0] = '\0';
@@ -307,37 +336,54 @@ static enum status take_reply(struct job_slice *s, struct bytes final_at, struct
         goto out;
     }
     for (struct rd in = rd_of(reply.payload); rd_left(&in) > 0 && !in.bad;)
-        TRY(take_report(spread, n, &in, final_at, &mem, err));
+        TRY(take_report(spread, n, &in, &mem, err));
 out:
     arena_fini(&mem);
     return st;
 }
 
-/* Slices */
+/* Directing */
 
-static enum status direct(struct job_slice *s, struct bytes final_at, struct err *err)
+static void send_all(struct job_spread *spread)
 {
-    struct job_spread *spread = s->task->spread;
-    /* The save that follows replaces a renewal of the job's lease. */
-    int64_t until = mono_now() + s->task->jobs->o.lease_ns / 5 * 19 / 20;
-    enum status st = ST_OK;
     struct err why;
 
-    spread->status[0] = '\0';
-    while (spread->list.first != NULL && mono_now() < until) {
-        int64_t soon;
-
-        TRY(job_task_check(s->task, err));
-        if (spread->status[0] == '\0' && find_leaders(s, &why) != ST_OK)
+    if (mono_now() >= spread->find_mono) {
+        spread->status[0] = '\0';
+        if (find_leaders(spread, &why) != ST_OK) {
             (void)snprintf(spread->status, sizeof spread->status, "%s", why.msg);
-        send_assignments(s, final_at);
-        soon = mono_now() + PAUSE_MS * (int64_t)NS_PER_MS;
-        for (int64_t wait = soon < until ? soon : until;
-             job_calls_await(spread->calls, s->stop, wait); wait = 0)
-            TRY(take_reply(s, final_at, err));
+            spread->find_mono = mono_now() + FIND_PAUSE_MS * (int64_t)NS_PER_MS;
+        }
+    }
+    send_assignments(spread);
+}
+
+enum status job_spread_direct(struct job_spread *spread, int64_t until_mono, struct err *err)
+{
+    enum status st;
+
+    for (int64_t wait = 0;;) {
+        for (; job_calls_await(spread->calls, &spread->task->stop, wait); wait = 0)
+            TRY(take_reply(spread, err));
+        TRY(job_task_check(spread->task, err));
+        send_all(spread);
+        if (job_spread_is_done(spread) || mono_now() >= until_mono)
+            break;
+        wait = mono_now() + PAUSE_MS * (int64_t)NS_PER_MS;
+        wait = wait < until_mono ? wait : until_mono;
     }
 out:
     return st;
+}
+
+bool job_spread_is_done(const struct job_spread *spread)
+{
+    return spread->list.first == NULL;
+}
+
+bool job_spread_has_keys(const struct job_spread *spread, struct key_span keys)
+{
+    return piece_list_has_keys(&spread->list, keys);
 }
 
 static const char *status_of(const struct job_spread *spread)
@@ -348,18 +394,33 @@ static const char *status_of(const struct job_spread *spread)
     return spread->status;
 }
 
+struct job_spread_state job_spread_state(const struct job_spread *spread, struct arena *mem)
+{
+    uint64_t n_done = piece_list_count_done(&spread->list);
+    struct buf list = {0};
+
+    piece_list_encode(&spread->list, &list);
+    return (struct job_spread_state){.list = buf_finish_bytes(&list, mem),
+                                     .n_done = n_done,
+                                     .n_ongoing = n_done - spread->list.n_ended,
+                                     .status = arena_strdup(mem, status_of(spread))};
+}
+
+/* A job whose `at` is the list */
+
+static void end_spread(struct job_task *task)
+{
+    job_spread_free(task->spread);
+    task->spread = NULL;
+}
+
 static enum status save(struct job_slice *s, struct bytes final_at, struct err *err)
 {
-    const struct job_spread *spread = s->task->spread;
-    struct buf at = {0};
+    const struct job_spread_state state = job_spread_state(s->task->spread, s->mem);
 
-    if (spread->list.first != NULL)
-        piece_list_encode(&spread->list, &at);
-    else
-        buf_assign(&at, final_at);
-    s->job.at = buf_finish_bytes(&at, s->mem);
-    s->job.n_done = piece_list_count_done(&spread->list);
-    s->job.waits_for = arena_strdup(s->mem, status_of(spread));
+    s->job.at = job_spread_is_done(s->task->spread) ? arena_copy(s->mem, final_at) : state.list;
+    s->job.n_done = state.n_done;
+    s->job.waits_for = state.status;
     s->deadline_mono_ns = jobs_slice_deadline(s->task->jobs);
     return job_save_alone(s, err);
 }
@@ -367,15 +428,20 @@ static enum status save(struct job_slice *s, struct bytes final_at, struct err *
 enum status job_spread_step(struct job_slice *s, struct key_span keys, struct bytes final_at,
                             struct err *err)
 {
+    const struct job_spread_order order = {.kind = s->job.kind,
+                                           .args = s->job.args,
+                                           .keys = keys,
+                                           .saved = s->job.at,
+                                           .final_at = final_at};
     struct job_task *task = s->task;
     enum status st;
 
-    ASSERT(task->piece == NULL && final_at.len > 0 && !key_span_is_empty(keys));
-    if (task->spread != NULL && !piece_list_has_keys(&task->spread->list, keys))
+    if (task->spread != NULL && !job_spread_has_keys(task->spread, keys))
         end_spread(task);
     if (task->spread == NULL)
-        TRY(begin_spread(s, keys, err));
-    st = direct(s, final_at, err);
+        TRY(job_spread_open(task, &order, &task->spread, err));
+    /* The save that follows replaces a renewal of the job's lease. */
+    st = job_spread_direct(task->spread, mono_now() + task->jobs->o.lease_ns / 5 * 19 / 20, err);
     if (st != ST_OK) {
         end_spread(task);
         /* A piece that fails for a lock has already waited for the job's whole lock timeout. */
@@ -383,7 +449,7 @@ enum status job_spread_step(struct job_slice *s, struct key_span keys, struct by
         return st;
     }
     TRY(save(s, final_at, err));
-    if (task->spread->list.first == NULL)
+    if (job_spread_is_done(task->spread))
         end_spread(task);
 out:
     return st;
