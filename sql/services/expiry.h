@@ -4,7 +4,8 @@
  * One job (session_expire.c) gives the tables short turns, each on its own schedule. It scans a
  * table in primary key order and deletes the rows that are due with the statements of an ordinary
  * session (expiry_statements.c), so indexes, constraints and cascades apply as usual. A row whose
- * DELETE does not fit into a turn is passed to a background thread (expiry_slow_rows.c).
+ * DELETE does not fit into a turn is passed to a background thread (expiry_slow_rows.c). The turns
+ * of a table with several tablets are taken on their leaders (expiry_pieces.h).
  */
 #ifndef MRD_SQL_SERVICES_EXPIRY_H
 #define MRD_SQL_SERVICES_EXPIRY_H
@@ -40,10 +41,14 @@ struct expiry_window {
     const char *after; /* key; "": from the first row */
     bool backward;
     size_t n_rows;
+    const char *first, *last; /* the lowest and the highest key to read; NULL: no limit */
 };
 
 /* Returns the primary key if rows can be found by it, else NULL. */
 const struct index *expiry_key(const struct table *t);
+/* Appends the key that has these values. mem is for temporary use. */
+void expiry_put_key(struct buf *out, const struct datum *values, size_t n,
+                    const struct func_env *env, struct arena *mem);
 /* Returns schema.table, preceded by the database unless that is the default one. */
 const char *expiry_table_name(const struct catalog *c, const struct table *t, struct arena *mem);
 

@@ -29,7 +29,8 @@ struct progress pass_new(const struct table *t)
                              .scan_rows = SCAN_ROWS_MAX,
                              .delete_rows = DELETE_ROWS_MAX,
                              .sqlstate = "",
-                             .error = ""};
+                             .error = "",
+                             .waits_for = ""};
 }
 
 void pass_write(struct buf *out, const struct progress *p)
@@ -45,11 +46,15 @@ void pass_write(struct buf *out, const struct progress *p)
     buf_put_varint(out, p->n_referenced_before);
     buf_put_bytes(out, bytes_str(p->sqlstate));
     buf_put_bytes(out, bytes_str(p->error));
+    if ((p->flags & PASS_SPREAD) != 0) {
+        buf_put_bytes(out, p->pieces);
+        buf_put_varint(out, p->n_counted);
+    }
 }
 
 struct progress pass_read(struct rd *r, struct arena *mem)
 {
-    struct progress p = {.flags = (unsigned)rd_varint(r)};
+    struct progress p = {.flags = (unsigned)rd_varint(r), .waits_for = ""};
 
     p.key = rd_text(r, mem);
     p.scan_rows = (size_t)clamp((int64_t)rd_varint(r), SCAN_ROWS_MIN, SCAN_ROWS_MAX);
@@ -61,6 +66,10 @@ struct progress pass_read(struct rd *r, struct arena *mem)
     p.n_referenced_before = rd_varint(r);
     p.sqlstate = rd_text(r, mem);
     p.error = rd_text(r, mem);
+    if ((p.flags & PASS_SPREAD) != 0) {
+        p.pieces = arena_copy(mem, rd_bytes(r));
+        p.n_counted = rd_varint(r);
+    }
     return p;
 }
 
@@ -175,6 +184,10 @@ void pass_end(struct progress *p)
     bool repeats = p->n_referenced > 0 && refers_to_itself(p->table) &&
                    (p->n_referenced_before == 0 || p->n_referenced < p->n_referenced_before);
 
+    if (p->first != NULL) { /* the job decides, when it has the results of all pieces */
+        p->flags &= ~(unsigned)PASS_OPEN;
+        return;
+    }
     if ((p->flags & PASS_FAILED) == 0)
         p->sqlstate = p->error = "";
     p->rest_ns = repeats ? 0 : PAUSE_FACTOR * p->scan_ns;
@@ -189,7 +202,8 @@ void pass_end(struct progress *p)
 static enum status expire_window(const struct expiry *x, struct progress *p,
                                  struct expiry_session *e, struct err *err)
 {
-    const struct expiry_window window = {p->key, (p->flags & PASS_BACKWARD) != 0, p->scan_rows};
+    const struct expiry_window window = {p->key, (p->flags & PASS_BACKWARD) != 0, p->scan_rows,
+                                         p->first, p->last};
     int64_t began = mono_now(), scan_ns;
     struct expiry_scan scan;
     enum status st = expiry_scan(e, &window, x->slice->mem, &scan, err);

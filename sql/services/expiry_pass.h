@@ -19,7 +19,8 @@ enum pass_flag {
     PASS_OPEN = 1,     /* the pass has begun and not ended */
     PASS_BACKWARD = 2, /* it scans in descending key order */
     PASS_FAILED = 4,   /* it has had an error */
-    PASS_SLOW_ROW = 8  /* it has left a row to the background thread */
+    PASS_SLOW_ROW = 8, /* it has left a row to the background thread */
+    PASS_SPREAD = 16   /* it runs in pieces (expiry_pieces.h) */
 };
 
 /* The state of one table. It is stored in job.at. */
@@ -34,6 +35,14 @@ struct progress {
     /* Rows that a foreign key kept, in this pass and in the one that it repeats (0: none). */
     uint64_t n_referenced, n_referenced_before;
     const char *sqlstate, *error; /* the last error; "" after a pass without one */
+
+    /* While PASS_SPREAD is set. `last_turn` is then the time at which the pass began. */
+    struct bytes pieces;   /* those that remain */
+    uint64_t n_counted;    /* their rows that job.n_done includes */
+    const char *waits_for; /* why one of them does not advance; not stored */
+
+    /* In the state of one piece: the keys of its first and its last row. Otherwise NULL. */
+    const char *first, *last;
 };
 
 struct expiry {

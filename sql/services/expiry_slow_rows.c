@@ -282,7 +282,11 @@ static bool join_workers_locked(struct slow_rows *q)
 int64_t slow_rows_round(struct sql_database *db)
 {
     struct slow_rows *q = db->slow_rows;
+    struct catalog *c = catalog_cache_last(db->cache);
 
+    if (c != NULL) /* the job may be on another node */
+        slow_rows_cancel_outdated(q, c);
+    catalog_unref(c);
     pthread_mutex_lock(&q->mu);
     (void)join_workers_locked(q);
     for (struct slow_row *row = q->rows; !q->stopping && row < q->rows + SLOW_ROWS_MAX; row++) {

@@ -1,6 +1,7 @@
 /* The statements by which row expiry finds and deletes the rows of one table. */
 #include <stdlib.h>
 
+#include "base/mutant.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
@@ -72,20 +73,47 @@ static void put_is_due(struct buf *out, const struct table *t)
                (long long)t->ttl_us, type_called(column->type).s);
 }
 
+void expiry_put_key(struct buf *out, const struct datum *values, size_t n,
+                    const struct func_env *env, struct arena *mem)
+{
+    struct arena_mark mark = arena_mark(mem);
+
+    for (size_t i = 0; i < n; i++) {
+        struct bytes text = datum_output(&values[i], env, mem);
+
+        buf_printf(out, "%s", i > 0 ? ", " : "(");
+        deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = text});
+    }
+    buf_put_u8(out, ')');
+    arena_cut(mem, &mark);
+}
+
+static void put_bound(struct buf *out, const struct table *t, const char *word, const char *op,
+                      const char *key)
+{
+    buf_printf(out, " %s (", word);
+    put_key_columns(out, t, "");
+    buf_printf(out, ") %s %s", op, key);
+}
+
+static void put_window(struct buf *out, const struct table *t, const struct expiry_window *w)
+{
+    const char *from = w->backward ? w->last : w->first, *to = w->backward ? w->first : w->last;
+
+    if (w->after[0] != '\0')
+        put_bound(out, t, "WHERE", w->backward ? "<" : ">", w->after);
+    else if (from != NULL)
+        put_bound(out, t, "WHERE", w->backward ? "<=" : ">=", from);
+    if (to != NULL && !MUTATED(expiry_piece_overruns))
+        put_bound(out, t, "AND", w->backward ? ">=" : "<=", to);
+}
+
 static bool take_row(void *arg, const struct datum *values, size_t n)
 {
     struct results *r = arg;
-    struct arena_mark mark = arena_mark(r->mem);
 
     buf_reset(&r->key);
-    for (size_t i = 0; i + 1 < n; i++) {
-        struct bytes text = datum_output(&values[i], r->env, r->mem);
-
-        buf_printf(&r->key, "%s", i > 0 ? ", " : "(");
-        deparse_literal(&r->key, &(struct datum){.type = TYPE_UNKNOWN, .s = text});
-    }
-    buf_put_u8(&r->key, ')');
-    arena_cut(r->mem, &mark);
+    expiry_put_key(&r->key, values, n - 1, r->env, r->mem);
     r->scan.n_rows++;
     if (datum_is_true(&values[n - 1]))
         r->scan.due[r->scan.n_due++] = copy_text(&r->key, r->mem);
@@ -175,11 +203,7 @@ enum status expiry_scan(struct expiry_session *e, const struct expiry_window *wi
     put_is_due(&sql, e->table);
     buf_printf(&sql, " FROM ");
     put_table(&sql, e->table);
-    if (window->after[0] != '\0') {
-        buf_printf(&sql, " WHERE (");
-        put_key_columns(&sql, e->table, "");
-        buf_printf(&sql, ") %c %s", window->backward ? '<' : '>', window->after);
-    }
+    put_window(&sql, e->table, window);
     buf_printf(&sql, " ORDER BY ");
     put_key_columns(&sql, e->table, window->backward ? " DESC" : "");
     buf_printf(&sql, " LIMIT %zu", window->n_rows);

@@ -4,16 +4,18 @@
  * A pass over a table takes as many turns as it needs. Position, schedule and last error are kept
  * per table, so a table that is large, locked or failing affects only its own schedule. The one
  * exception is the bounded head start of a background DELETE (expiry_head_start.h).
+ * A pass that runs in pieces takes one turn, which starts them. Every slice directs them.
  */
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "sql/services/expiry_pass.h"
+#include "sql/services/expiry_pieces.h"
 
 enum {
     SAVE_MS = 1000,
+    DIRECT_MS = 950, /* the save that follows replaces a renewal of the lease */
     HEAD_START_POLL_MS = 1000,
     EARLY_MS = 250,   /* a turn may come this early, so that tables share the job's wakeups */
     SLEEP_MAX_S = 60, /* the job notices a new or shorter ttl within this time */
@@ -104,6 +106,8 @@ static tstamp due_at(const struct expiry *x, const struct progress *p)
 {
     int64_t pause = (p->flags & PASS_OPEN) != 0 ? 0 : pause_of(p);
 
+    if ((p->flags & PASS_SPREAD) != 0) /* it needs no turn */
+        return INT64_MAX;
     if (pass_obstacle(x, p->table) != NULL)
         return expiry_now(x) + pause_of(p);
     return p->last_turn + (p->rest_ns > pause ? p->rest_ns : pause);
@@ -163,6 +167,8 @@ static const char *status_of(const struct expiry *x, const struct progress *p)
 
     if (status != NULL)
         return status;
+    if (p->waits_for[0] != '\0')
+        return arena_printf(x->slice->mem, "is behind: %s", p->waits_for);
     if (p->sqlstate[0] != '\0')
         return arena_printf(x->slice->mem, "keeps expired rows (SQLSTATE %s)", p->sqlstate);
     return (p->flags & PASS_SLOW_ROW) != 0 ? "has a row that is being deleted in the background"
@@ -193,25 +199,43 @@ static void report(const struct expiry *x)
             arena_printf(mem, "%s; %zu more tables", job->waits_for, n - REPORTED_TABLES_MAX);
 }
 
+/* Returns false if a table is due, and must wait for a background DELETE. */
+static bool give_turn(struct expiry *x)
+{
+    tstamp soon = expiry_now(x) + EARLY_MS * (int64_t)NS_PER_MS;
+    struct progress *p;
+
+    if (next_due(x) > soon)
+        return true;
+    if (slow_rows_have_head_start(x->db->slow_rows))
+        return false;
+    p = choose_table(x, soon);
+    if (!expiry_spread_begin(x, p))
+        pass_take_turn(x, p);
+    return true;
+}
+
 static void run_slice(struct expiry *x)
 {
     struct job *job = &x->slice->job;
-    tstamp due, now, soon = expiry_now(x) + EARLY_MS * (int64_t)NS_PER_MS;
+    int64_t direct_ns;
+    tstamp due, now;
+    bool yields, has_pieces;
 
     slow_rows_cancel_outdated(x->db->slow_rows, x->catalog);
     list_tables(x);
     load(x);
-    due = next_due(x);
-    if (due <= soon && slow_rows_have_head_start(x->db->slow_rows)) {
-        due = expiry_now(x) + HEAD_START_POLL_MS * (int64_t)NS_PER_MS;
-    } else if (due <= soon) {
-        pass_take_turn(x, choose_table(x, soon));
+    expiry_spreads_resume(x);
+    yields = !give_turn(x);
+    due = yields ? expiry_now(x) + HEAD_START_POLL_MS * (int64_t)NS_PER_MS : next_due(x);
+    direct_ns = clamp(due - expiry_now(x), 0, DIRECT_MS * (int64_t)NS_PER_MS);
+    has_pieces = expiry_spreads_direct(x, mono_now() + direct_ns);
+    if (!has_pieces && !yields) /* a pass may have ended */
         due = next_due(x);
-    }
     now = expiry_now(x);
     if (x->n_tables == 0) {
         job->state = JOB_DONE;
-    } else if (due > now + EARLY_MS * (int64_t)NS_PER_MS) {
+    } else if (!has_pieces && due > now + EARLY_MS * (int64_t)NS_PER_MS) {
         job->not_before = clamp(due, now, now + SLEEP_MAX_S * (int64_t)NS_PER_S);
         job->waits_for = "rows that expire";
     }
@@ -240,6 +264,8 @@ static enum status step_expire(void *arg, struct job_slice *s, struct err *err)
     TRY(job_save(s, t, err));
     TRY(txn_commit_wait(t, NULL, err));
 out:
+    if (st != ST_OK)
+        expiry_spreads_stop(s);
     txn_free(t);
     catalog_unref(catalog);
     return st;
@@ -269,4 +295,5 @@ void session_register_expiry(struct sql_database *db)
                             .wanted_what = "rows of tables with a ttl"};
 
     jobs_register(db->opts.jobs, &kind);
+    expiry_piece_register(db);
 }

@@ -1,6 +1,8 @@
 # spread_table.tcl - a table that is large enough for its jobs to run in pieces.
 #
 #   spread::create      t (id, k, v) with spread::rows rows in nine tablets, three led by each node
+#   spread::split       the same tablets and leaders for a table t that the caller has made
+#   spread::shares ID   what the pieces of that job have done on each node
 #   spread::hold I ID   a connection to node I whose transaction locks that row
 #   spread::client I S  a channel with what psql prints for the statement; spread::finish reads it
 #   spread::job COLUMN  that column of the newest job on t
@@ -15,6 +17,11 @@ proc spread::create {} {
     cluster::sql 1 {CREATE TABLE t (id int PRIMARY KEY, k int, v int)}
     cluster::sql 1 "INSERT INTO t SELECT g, g * 7919 % $rows, g
         FROM generate_series(0, $rows - 1) g"
+    spread::split
+}
+
+proc spread::split {} {
+    variable rows
     for {set i 0} {$i < 9} {incr i} {
         set key [expr {$i * $rows / 9}]
         cluster::sql 1 "ALTER TABLE t SPLIT AT VALUES ($key)"
@@ -25,6 +32,18 @@ proc spread::create {} {
         cluster::sql 1 "ALTER CLUSTER GROUP $id PREFER NODE $node"
         cluster::sql 1 "ALTER CLUSTER GROUP $id SET LEADER TO NODE $node"
     }
+}
+
+proc spread::shares {id} {
+    return [lmap i [cluster::nodes] {
+        set f [open [cluster::log $i]]
+        set n 0
+        foreach {- done} [regexp -all -inline "job.piece_ended job=$id done=(\\d+)" [read $f]] {
+            incr n $done
+        }
+        close $f
+        set n
+    }]
 }
 
 proc spread::hold {i id} {

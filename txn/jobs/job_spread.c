@@ -85,7 +85,7 @@ void job_spread_free(struct job_spread *spread)
         return;
     for (size_t i = 0; i < spread->n; i++) {
         /* A cancellation does not reach the pieces of a node that has already replied. */
-        if (spread->list.first != NULL && !MUTATED(pieces_outlive_spread))
+        if (spread->list.first != NULL)
             send_to(spread, spread->items[i].node, buf_bytes(&spread->head));
         buf_fini(&spread->items[i].request);
     }
