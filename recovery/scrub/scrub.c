@@ -255,16 +255,21 @@ enum status scrub_open(const struct scrub_options *opts, struct scrub **out, str
     s->o = *opts;
     if (s->o.span_bytes == 0)
         s->o.span_bytes = SCRUB_SPAN_BYTES;
+    if (s->o.bytes_per_s == 0)
+        s->o.bytes_per_s = SCRUB_BYTES_PER_S;
     (void)snprintf(s->save_dir, sizeof s->save_dir, "%s/" SAVED_REPLICAS_DIR, opts->data_dir);
     s->opened_mono = mono_now();
     make_metrics(s);
+    s->peers = scrub_peers_new(s);
     st = scrub_service_open(s, &s->service, err);
     if (st != ST_OK) {
+        scrub_peers_free(s->peers);
         free(s);
         return st;
     }
     jobs_register(opts->jobs, &(struct job_kind){
                                   .name = kind_name, .arg = s, .run = scrub_run, .end = end_job});
+    scrub_register_pieces(s);
     *out = s;
     return ST_OK;
 }
@@ -280,5 +285,6 @@ void scrub_close(struct scrub *s)
     if (s == NULL)
         return;
     scrub_service_close(s->service);
+    scrub_peers_free(s->peers);
     free(s);
 }

@@ -2,7 +2,8 @@
  * scrub.h - finds replicas whose rows differ from the others', and repairs them.
  *
  * A scrub is a job. It compares digests of all replicas, span by span. Each node runs a thread that
- * computes them. docs/internals/recovery.md has the invariants (C1 to C6).
+ * computes them, and compares the tablets that it leads. docs/internals/recovery.md has the
+ * invariants (C1 to C8).
  *
  * Threads: open, stop and close belong to the thread that wires the node; scrub_round() to any one
  * thread; the rest to any.
@@ -16,7 +17,7 @@
 
 enum {
     SCRUB_SPAN_BYTES = 16 << 20,  /* of keys and values that are compared at one timestamp */
-    SCRUB_BYTES_PER_S = 32 << 20, /* read from each replica */
+    SCRUB_BYTES_PER_S = 32 << 20, /* read on each node */
     SCRUB_INTERVAL_S = 7 * 86400, /* the default */
     SCRUB_FIRST_AFTER_S = 3600    /* of uptime, before a cluster's first automatic scrub */
 };
@@ -33,6 +34,7 @@ struct scrub_options {
     const char *data_dir; /* the rows of repaired replicas are saved in its subdirectory "scrub" */
     int64_t interval_ns;  /* between automatic scrubs; 0: there are none */
     size_t span_bytes;    /* 0: SCRUB_SPAN_BYTES */
+    uint64_t bytes_per_s; /* 0: SCRUB_BYTES_PER_S */
 };
 
 /* Registers the job kind and the message type: call it before jobs run, and before rpc_start(). */

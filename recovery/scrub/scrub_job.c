@@ -10,9 +10,11 @@
 #include "storage/group/members.h"
 #include "txn/admin/admin.h"
 #include "txn/admin/dropped_spans.h"
+#include "txn/jobs/job_spread.h"
 
 enum {
     SCRUB_CHECKPOINT_FORMAT = 1,
+    SCRUB_PIECES_CHECKPOINT_FORMAT = 2, /* the same, followed by the state of the pieces */
     CHECKPOINT_MS = 2000,
     RETRY_MS = 200,
     MEMBERS_WAIT_S = 10,
@@ -21,24 +23,11 @@ enum {
     DISCARD_TRIES = 10
 };
 
-struct run {
-    struct scrub *scrub;
-    struct job_task *task;
-    const bool *stop;
-    struct arena mem; /* of one span */
-    struct scrub_summary summary;
-    struct buf next; /* the first key that is still to be compared */
-    bool done;
-    size_t span_bytes;
-    unsigned n_repairs; /* at `next` */
-    int64_t saved_mono;
-};
-
 /* The digests of one span at one timestamp. */
 struct comparison {
     tstamp ts;
     struct txn_tablet tablet;
-    struct bytes end; /* of the span, which begins at run.next */
+    struct bytes end; /* of the span, which begins at scrub_walk.next */
     uint64_t n_bytes;
     bool has_witness;
     size_t n; /* replicas with rows; 0 if there is nothing to compare */
@@ -49,9 +38,9 @@ struct comparison {
     } replicas[PAXOS_MEMBERS_MAX];
 };
 
-static void encode_checkpoint(struct buf *out, const struct run *r)
+static void encode_checkpoint(struct buf *out, const struct scrub_walk *r)
 {
-    buf_put_u8(out, SCRUB_CHECKPOINT_FORMAT);
+    buf_put_u8(out, r->is_spread ? SCRUB_PIECES_CHECKPOINT_FORMAT : SCRUB_CHECKPOINT_FORMAT);
     buf_put_u64(out, r->summary.n_tablets);
     buf_put_u64(out, r->summary.n_rows);
     buf_put_u64(out, r->summary.n_bytes);
@@ -60,34 +49,65 @@ static void encode_checkpoint(struct buf *out, const struct run *r)
     buf_put_u64(out, r->summary.first_unresolved);
     buf_put_u64(out, r->summary.last_unresolved);
     buf_put_bytes(out, buf_bytes(&r->next));
+    if (!r->is_spread)
+        return;
+    buf_put_bytes(out, buf_bytes(&r->limit));
+    buf_put_u8(out, r->done);
+    buf_put_bytes(out, buf_bytes(&r->suspects));
+    buf_put_bytes(out, buf_bytes(&r->pieces));
+}
+
+/* Reads what both formats have, and returns the format, or 0 if it is malformed. */
+static uint8_t read_summary(struct rd *in, struct scrub_summary *out, struct bytes *out_next)
+{
+    uint8_t format = rd_u8(in);
+
+    out->n_tablets = rd_u64(in);
+    out->n_rows = rd_u64(in);
+    out->n_bytes = rd_u64(in);
+    out->n_repaired = rd_u64(in);
+    out->n_unresolved = rd_u64(in);
+    out->first_unresolved = rd_u64(in);
+    out->last_unresolved = rd_u64(in);
+    *out_next = rd_bytes(in);
+    return in->bad || format > SCRUB_PIECES_CHECKPOINT_FORMAT ? 0 : format;
 }
 
 bool scrub_decode_checkpoint(struct bytes in, struct scrub_summary *out, struct bytes *out_next)
 {
     struct rd r = rd_of(in);
-    uint8_t format = rd_u8(&r);
 
-    out->n_tablets = rd_u64(&r);
-    out->n_rows = rd_u64(&r);
-    out->n_bytes = rd_u64(&r);
-    out->n_repaired = rd_u64(&r);
-    out->n_unresolved = rd_u64(&r);
-    out->first_unresolved = rd_u64(&r);
-    out->last_unresolved = rd_u64(&r);
-    *out_next = rd_bytes(&r);
-    return format == SCRUB_CHECKPOINT_FORMAT && !r.bad;
+    return read_summary(&r, out, out_next) != 0;
+}
+
+/* Returns false if the scrub must start at its beginning. */
+static bool resume(struct scrub_walk *r)
+{
+    struct rd in = rd_of(job_task_checkpoint(r->task));
+    struct bytes next;
+    uint8_t format = read_summary(&in, &r->summary, &next);
+
+    buf_assign(&r->next, next);
+    r->is_spread = format == SCRUB_PIECES_CHECKPOINT_FORMAT;
+    if (r->is_spread) {
+        buf_assign(&r->limit, rd_bytes(&in));
+        r->done = rd_u8(&in) != 0;
+        buf_assign(&r->suspects, rd_bytes(&in));
+        buf_assign(&r->pieces, rd_bytes(&in));
+    }
+    return format != 0 && !in.bad;
 }
 
 /* Comparing. */
 
 /* C5: a damaged page ends the node that reads it, so no replica is read while a node is down. */
-static enum status check_nodes(const struct run *r, struct err *err)
+enum status scrub_check_nodes(const struct scrub *s, struct err *err)
 {
     node_id nodes[STORE_NODES_MAX], down = 0;
-    size_t n = store_node_ids(r->scrub->o.store, nodes);
+    size_t n = store_node_ids(s->o.store, nodes);
 
     for (size_t i = 0; i < n; i++)
-        if (nodes[i] != rpc_self(r->scrub->o.rpc) && !rpc_peer_up(r->scrub->o.rpc, nodes[i]))
+        if (nodes[i] != rpc_self(s->o.rpc) && !rpc_peer_up(s->o.rpc, nodes[i]))
             down = nodes[i];
     return down == 0 || MUTATED(scrub_ignores_down_node)
                ? ST_OK
@@ -95,10 +115,10 @@ static enum status check_nodes(const struct run *r, struct err *err)
                          down);
 }
 
-static enum status ask(struct run *r, node_id node, const struct scrub_request *rq,
+static enum status ask(struct scrub_walk *r, node_id node, const struct scrub_request *rq,
                        struct scrub_answer *out, struct err *err)
 {
-    enum status st = check_nodes(r, err);
+    enum status st = scrub_check_nodes(r->scrub, err);
 
     return st == ST_OK ? scrub_ask(r->scrub, node, rq, r->stop, out, err) : st;
 }
@@ -110,7 +130,7 @@ static void end_span_at(struct comparison *c, struct bytes end)
 
 /* C1: takes the timestamp, and ends the span where keys turn from live to dropped or back. Replicas
  * erase dropped keys at their own pace, and not every node knows which are. */
-static enum status find_live_keys(struct run *r, struct comparison *c, bool *out_live,
+static enum status find_live_keys(struct scrub_walk *r, struct comparison *c, bool *out_live,
                                   struct err *err)
 {
     const struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = r->stop};
@@ -127,13 +147,13 @@ out:
     return st;
 }
 
-static struct members_wait members_patience(const struct run *r)
+static struct members_wait members_patience(const struct scrub_walk *r)
 {
     return (struct members_wait){
         .deadline_mono_ns = mono_now() + MEMBERS_WAIT_S * (int64_t)NS_PER_S, .cancel = r->stop};
 }
 
-static enum status find_replicas(struct run *r, struct comparison *c, struct err *err)
+static enum status find_replicas(struct scrub_walk *r, struct comparison *c, struct err *err)
 {
     struct group *g = members_elsewhere(r->scrub->o.store, c->tablet.group, c->tablet.leader);
     const struct members_wait wait = members_patience(r);
@@ -157,13 +177,14 @@ out:
 }
 
 /* Asks one replica after another (C5). The first decides where the span ends. */
-static enum status read_digests(struct run *r, struct comparison *c, struct err *err)
+static enum status read_digests(struct scrub_walk *r, struct comparison *c, struct err *err)
 {
     struct scrub_request rq = {.verb = SCRUB_DIGEST,
                                .tablet = c->tablet.group,
                                .start = buf_bytes(&r->next),
                                .ts = c->ts,
-                               .max_bytes = r->span_bytes};
+                               .max_bytes = r->span_bytes,
+                               .takes_turn = r->is_spread};
     struct scrub_answer answer = {0};
     enum status st = ST_OK;
 
@@ -181,7 +202,7 @@ out:
 }
 
 /* Compares a span that begins at r->next, and ends at `limit` or earlier. */
-static enum status compare(struct run *r, struct bytes limit, struct comparison *out,
+static enum status compare(struct scrub_walk *r, struct bytes limit, struct comparison *out,
                            struct err *err)
 {
     const struct txn_patience how = {.cancel = r->stop};
@@ -254,7 +275,7 @@ static bool choose_repair(const struct comparison *first, const struct compariso
     return !c->has_witness && out->wrong != 0 && out->source != 0;
 }
 
-static enum status repair(struct run *r, const struct comparison *c, struct repair what,
+static enum status repair(struct scrub_walk *r, const struct comparison *c, struct repair what,
                           struct err *err)
 {
     struct group *g = members_elsewhere(r->scrub->o.store, c->tablet.group, c->tablet.leader);
@@ -262,7 +283,8 @@ static enum status repair(struct run *r, const struct comparison *c, struct repa
                                .tablet = c->tablet.group,
                                .start = c->tablet.start,
                                .end = c->tablet.end,
-                               .ts = c->ts};
+                               .ts = c->ts,
+                               .takes_turn = r->is_spread};
     struct members_wait wait = members_patience(r);
     struct scrub_answer answer = {0};
     enum status st;
@@ -275,6 +297,7 @@ static enum status repair(struct run *r, const struct comparison *c, struct repa
     if (!MUTATED(scrub_discards_unsaved))
         TRY(ask(r, what.wrong, &rq, &answer, err)); /* C4 */
     rq.verb = SCRUB_DISCARD;
+    rq.takes_turn = false; /* it reads nothing, and must not wait in a queue (C4) */
     do { /* a preferred leader takes the leadership back for as long as it has rows */
         wait = members_patience(r);
         TRY(members_lead(g, what.source, &wait, err));
@@ -294,7 +317,7 @@ out:
     return st;
 }
 
-static void log_mismatch(const struct run *r, const struct comparison *c, bool repairs)
+static void log_mismatch(const struct scrub_walk *r, const struct comparison *c, bool repairs)
 {
     struct buf replicas = {0};
 
@@ -310,7 +333,7 @@ static void log_mismatch(const struct run *r, const struct comparison *c, bool r
 
 /* The walk. */
 
-static void note_unresolved(struct run *r, group_id tablet)
+static void note_unresolved(struct scrub_walk *r, group_id tablet)
 {
     if (r->summary.last_unresolved == tablet)
         return;
@@ -320,26 +343,27 @@ static void note_unresolved(struct run *r, group_id tablet)
     r->saved_mono = 0;
 }
 
-static void advance(struct run *r, const struct comparison *c)
+static void advance(struct scrub_walk *r, const struct comparison *c)
 {
     ASSERT(c->n != 1); /* one replica has nothing to be compared with */
     r->summary.n_tablets += bytes_eq(c->end, c->tablet.end);
     r->summary.n_rows += c->n > 0 ? c->replicas[0].digest.n_rows : 0;
     r->summary.n_bytes += c->n_bytes;
     r->n_repairs = 0;
-    r->done = c->end.len == 0;
+    ASSERT(!key_end_below(buf_bytes(&r->limit), c->end));
+    r->done = bytes_eq(c->end, buf_bytes(&r->limit));
     if (!r->done)
         buf_assign(&r->next, c->end);
 }
 
 /* After a repair the span stays, so that the next call checks the result (C6). */
-static enum status scrub_span(struct run *r, struct err *err)
+static enum status scrub_span(struct scrub_walk *r, struct err *err)
 {
     struct comparison first, c;
     struct repair what;
     enum status st;
 
-    TRY(compare(r, bytes_of(NULL, 0), &first, err));
+    TRY(compare(r, buf_bytes(&r->limit), &first, err));
     c = first;
     if (!all_agree(&first) && !MUTATED(scrub_compares_once))
         TRY(compare(r, first.end, &c, err)); /* C2 */
@@ -352,14 +376,15 @@ static enum status scrub_span(struct run *r, struct err *err)
         note_unresolved(r, c.tablet.group);
     }
     advance(r, &c);
-    st = job_task_sleep(r->task, (int64_t)(c.n_bytes * 1000 / SCRUB_BYTES_PER_S) * NS_PER_MS, err);
+    /* In a scrub in pieces, each node keeps its own pace. */
+    st = job_task_sleep(r->task, r->is_spread ? 0 : scrub_pause_ns(r->scrub, c.n_bytes), err);
 out:
     return st;
 }
 
 static enum status save_checkpoint(void *arg, struct txn *t, struct err *err)
 {
-    struct run *r = arg;
+    struct scrub_walk *r = arg;
     struct buf checkpoint = {0};
     enum status st;
 
@@ -370,32 +395,60 @@ static enum status save_checkpoint(void *arg, struct txn *t, struct err *err)
     return st;
 }
 
-/* Waits out whatever may pass, and shows it as the job's status meanwhile. */
-static enum status step(struct run *r, struct err *err)
+enum status scrub_walk_save(struct scrub_walk *r, struct err *err)
 {
     enum status st;
 
-    arena_reset(&r->mem);
-    st = scrub_span(r, err);
+    if (mono_now() - r->saved_mono < CHECKPOINT_MS * (int64_t)NS_PER_MS)
+        return ST_OK;
+    st = job_task_transact(r->task, save_checkpoint, r, err);
+    r->saved_mono = mono_now();
+    return st;
+}
+
+/* Turns whatever may pass into ST_RETRY. */
+static enum status classify(struct scrub_walk *r, enum status st, struct err *err)
+{
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0) {
         r->span_bytes = r->span_bytes / 2 > SPAN_BYTES_MIN ? r->span_bytes / 2 : SPAN_BYTES_MIN;
         st = ST_RETRY;
     }
-    if (st == ST_RETRY || st == ST_UNKNOWN || st == ST_ABORT) {
+    return st == ST_UNKNOWN || st == ST_ABORT ? ST_RETRY : st;
+}
+
+enum status scrub_walk_compare(struct scrub_walk *r, bool *out_differs, struct err *err)
+{
+    struct comparison c;
+    enum status st;
+
+    TRY(classify(r, compare(r, buf_bytes(&r->limit), &c, err), err));
+    *out_differs = !all_agree(&c);
+    if (!*out_differs)
+        advance(r, &c);
+out:
+    return st;
+}
+
+/* Waits out whatever may pass, and shows it as the job's status meanwhile. */
+enum status scrub_walk_step(struct scrub_walk *r, struct err *err)
+{
+    enum status st;
+
+    arena_reset(&r->mem);
+    st = classify(r, scrub_span(r, err), err);
+    if (st == ST_RETRY) {
         job_task_progress(r->task, r->summary.n_rows, err->msg);
         return job_task_sleep(r->task, RETRY_MS * (int64_t)NS_PER_MS, err);
     }
     TRY(st);
     job_task_progress(r->task, r->summary.n_rows, "");
-    if (!r->done && mono_now() - r->saved_mono >= CHECKPOINT_MS * (int64_t)NS_PER_MS) {
-        TRY(job_task_transact(r->task, save_checkpoint, r, err));
-        r->saved_mono = mono_now();
-    }
+    if (!r->done || r->is_spread)
+        st = scrub_walk_save(r, err);
 out:
     return st;
 }
 
-static enum status finish(struct run *r, struct err *err)
+static enum status finish(struct scrub_walk *r, struct err *err)
 {
     const struct scrub_summary *sum = &r->summary;
     struct buf result = {0};
@@ -416,30 +469,48 @@ static enum status finish(struct run *r, struct err *err)
         return err_hint(err, "The log lines scrub.mismatch list the replicas. Find the wrong one, "
                              "and replace its node.");
     }
-    encode_checkpoint(&result, r);
+    encode_checkpoint(&result, &(struct scrub_walk){.summary = *sum});
     job_task_set_result(r->task, buf_bytes(&result));
     buf_fini(&result);
     return ST_OK;
 }
 
+void scrub_walk_init(struct scrub_walk *r, struct scrub *s, struct job_task *task)
+{
+    *r = (struct scrub_walk){.scrub = s,
+                             .task = task,
+                             .stop = job_task_stop_flag(task),
+                             .span_bytes = s->o.span_bytes,
+                             .saved_mono = mono_now()};
+    arena_init(&r->mem, 0);
+}
+
+void scrub_walk_fini(struct scrub_walk *r)
+{
+    buf_fini(&r->next);
+    buf_fini(&r->limit);
+    buf_fini(&r->pieces);
+    buf_fini(&r->suspects);
+    arena_fini(&r->mem);
+}
+
 enum status scrub_run(void *arg, struct job_task *task, struct err *err)
 {
-    struct run r = {
-        .scrub = arg, .task = task, .stop = job_task_stop_flag(task), .saved_mono = mono_now()};
-    struct bytes next;
+    struct scrub_walk r;
     enum status st;
 
-    arena_init(&r.mem, 0);
-    r.span_bytes = r.scrub->o.span_bytes;
-    if (scrub_decode_checkpoint(job_task_checkpoint(task), &r.summary, &next))
-        buf_assign(&r.next, next);
-    else
-        r.summary = (struct scrub_summary){0};
+    scrub_walk_init(&r, arg, task);
+    if (!resume(&r)) {
+        scrub_walk_fini(&r);
+        scrub_walk_init(&r, arg, task);
+        r.is_spread = r.done = job_can_spread(task); /* no span is suspect yet */
+    }
+    if (r.is_spread)
+        TRY(scrub_in_pieces(&r, err));
     while (!r.done)
-        TRY(step(&r, err));
+        TRY(scrub_walk_step(&r, err));
     st = finish(&r, err);
 out:
-    buf_fini(&r.next);
-    arena_fini(&r.mem);
+    scrub_walk_fini(&r);
     return st;
 }

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "recovery/scrub/scrub_int.h"
 #include "storage/engine/sealed_file.h"
@@ -164,7 +165,9 @@ enum status scrub_serve(struct scrub *s, const struct scrub_request *rq, const b
     case SCRUB_DISCARD:
         return discard(s, rq, err);
     case SCRUB_DIGEST:
+    case SCRUB_CLAIM:
         break;
     }
+    ASSERT(rq->verb == SCRUB_DIGEST); /* a claim is answered when it arrives */
     return digest(s, rq, cancel, out, err);
 }

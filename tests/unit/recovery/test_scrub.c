@@ -1,10 +1,12 @@
-/* Scrubs of three nodes in one process, whose rows are damaged behind the backs of their logs. */
+/* Scrubs of three nodes in one process, whose rows are damaged behind the backs of their logs.
+ * The tests of repairs run twice: by one walk, as before an upgrade is finalized, and in pieces. */
 #include <dirent.h>
 
-#include "recovery/scrub/scrub.h"
+#include "recovery/scrub/scrub_int.h"
 #include "storage/group/members.h"
 #include "tests/unit/txn/txn_fixture.h"
 #include "txn/admin/admin.h"
+#include "txn/jobs/job_pieces.h"
 
 enum { ROWS = 60, SPAN_BYTES = 100 };
 
@@ -14,10 +16,16 @@ static struct {
     pthread_t thread;
     char dir[32];
 } nodes[WORLD_NODES];
-static struct scrub *stopped[8]; /* closed once no message can reach them */
+/* These are freed once no message can reach them. */
+static struct scrub *stopped[8];
+static struct jobs *stopped_jobs[8];
 static size_t n_stopped;
 static tstamp written[ROWS];
-static int64_t interval_ns;
+static struct variant {
+    int64_t interval_ns;
+    bool has_pieces;
+    uint64_t bytes_per_s;
+} variant;
 
 static void *run_jobs(void *arg)
 {
@@ -34,7 +42,8 @@ static void wire(struct world *world, size_t i)
                                  .log = world->log,
                                  .metrics = n->metrics,
                                  .data_dir = nodes[i].dir,
-                                 .interval_ns = interval_ns,
+                                 .interval_ns = variant.interval_ns,
+                                 .bytes_per_s = variant.bytes_per_s,
                                  .span_bytes = SPAN_BYTES};
     struct err err;
 
@@ -44,6 +53,8 @@ static void wire(struct world *world, size_t i)
                                         .log = world->log,
                                         .node = n->id,
                                         .incarnation = store_incarnation(n->store)});
+    if (variant.has_pieces)
+        jobs_enable_pieces(opts.jobs, n->rpc);
     must(scrub_open(&opts, &nodes[i].scrub, &err), &err);
 }
 
@@ -58,7 +69,7 @@ static void unwire(void *arg, size_t i)
     jobs_stop(nodes[i].jobs);
     pthread_join(nodes[i].thread, NULL);
     scrub_stop(nodes[i].scrub);
-    jobs_free(nodes[i].jobs);
+    stopped_jobs[n_stopped] = nodes[i].jobs;
     stopped[n_stopped++] = nodes[i].scrub;
 }
 
@@ -74,7 +85,7 @@ static int set_up(void **state)
 {
     struct err err;
 
-    interval_ns = *state != NULL ? *(int64_t *)*state : 0;
+    variant = *state != NULL ? *(struct variant *)*state : (struct variant){0};
     for (size_t i = 0; i < WORLD_NODES; i++) {
         (void)snprintf(nodes[i].dir, sizeof nodes[i].dir, "/tmp/meridian-scrub-XXXXXX");
         assert_non_null(mkdtemp(nodes[i].dir));
@@ -94,8 +105,10 @@ static int tear_down(void **state)
 {
     (void)state;
     world_close(&w);
-    while (n_stopped > 0)
+    while (n_stopped > 0) {
         scrub_close(stopped[--n_stopped]);
+        jobs_free(stopped_jobs[n_stopped]);
+    }
     for (size_t i = 0; i < WORLD_NODES; i++)
         assert_int_equal(nftw(nodes[i].dir, world_remove, 16, FTW_DEPTH | FTW_PHYS), 0);
     return 0;
@@ -384,11 +397,100 @@ static void scrubs_start_automatically_once_in_an_interval(void **state)
     assert_in_range(count_jobs(), 2, 3);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+/* Tablet i has ten rows, and node i % 3 leads it. */
+static void spread_leaders(void)
+{
+    const struct members_wait wait = {.deadline_mono_ns = mono_now() + 60LL * NS_PER_S};
+    struct txn_tablet tablet;
+    struct arena mem;
+    struct err err;
+
+    arena_init(&mem, 0);
+    for (int row = ROWS - 10; row >= 0; row -= 10) {
+        const struct bytes key = bytes_str(key_of(row));
+
+        if (row != 30)
+            must(txn_split(world_space(&w, 0), key, false, NULL, &err), &err);
+        must(txn_tablet_at(world_space(&w, 0), key, NULL, &mem, &tablet, &err), &err);
+        must(members_lead(store_group(w.node[tablet.leader - 1].store, tablet.group),
+                          (node_id)(1 + row / 10 % WORLD_NODES), &wait, &err),
+             &err);
+    }
+    arena_fini(&mem);
+}
+
+/* Each node reads all rows, and pauses after every span but its last. */
+static void pieces_together_keep_the_pace_of_a_node(void **state)
+{
+    struct scrub_summary summary;
+    int64_t began;
+
+    (void)state;
+    spread_leaders();
+    began = mono_now();
+    summary = finish(begin());
+    assert_int_equal(summary.n_tablets, 7);
+    assert_in_range(summary.n_rows, ROWS, ROWS + 10);
+    assert_true((uint64_t)(mono_now() - began) * variant.bytes_per_s >=
+                summary.n_bytes / 2 * NS_PER_S);
+}
+
+static void differences_in_many_pieces_are_all_repaired(void **state)
+{
+    struct scrub_summary summary;
+
+    (void)state;
+    spread_leaders();
+    for (int row = 9; row < ROWS; row += 10)
+        damage((size_t)row / 20, row, "minority");
+    summary = finish(begin());
+    assert_int_equal(summary.n_repaired, ROWS / 10);
+    assert_int_equal(summary.n_tablets, 7);
+    assert_in_range(summary.n_rows, ROWS, ROWS + 10);
+}
+
+static bool has_read_or_asked(void *arg)
+{
+    (void)arg;
+    return scrub_peers_count_waiting(nodes[2].scrub->peers) > 0 ||
+           metric(0, "meridian_scrub_bytes_total") > 0;
+}
+
+static void no_node_reads_during_the_turn_of_a_peer(void **state)
+{
+    const struct scrub_request rq = {
+        .verb = SCRUB_DIGEST, .end = bytes_str("k30"), .ts = written[ROWS - 1], .takes_turn = true};
+    struct scrub_call *call;
+    bool never = false;
+    struct err err;
+
+    (void)state;
+    world_wait(all_have_split, NULL, "every node has applied the rows");
+    must(scrub_peers_take_turn(nodes[2].scrub->peers, rq.ts + 1, &never, &err), &err);
+    call = scrub_call_start(nodes[1].scrub, 1, &rq);
+    world_wait(has_read_or_asked, NULL, "node 1 serves the request");
+    assert_int_equal(metric(0, "meridian_scrub_bytes_total"), 0);
+    scrub_peers_end_turn(nodes[2].scrub->peers);
+    assert_true(scrub_call_succeeds(call, &never));
+    scrub_call_unref(call);
+    world_crash(&w, 2);
+    call = scrub_call_start(nodes[1].scrub, 1, &rq);
+    assert_false(scrub_call_succeeds(call, &never));
+    scrub_call_unref(call);
+}
+
+#define TEST(name)          cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define TEST_OF(name, kind) cmocka_unit_test_prestate_setup_teardown(name, set_up, tear_down, kind)
+#define IN_PIECES(name)                                      \
+    {                                                        \
+#name "_in_pieces", name, set_up, tear_down, &pieces \
+    }
 
 int main(void)
 {
-    static int64_t ten_seconds = 10LL * NS_PER_S;
+    static struct variant automatic = {.interval_ns = 10LL * NS_PER_S};
+    static struct variant pieces = {.has_pieces = true};
+    static struct variant slow_pieces = {.has_pieces = true, .bytes_per_s = 250};
     const struct CMUnitTest tests[] = {
         TEST(equal_replicas_are_left_alone),
         TEST(a_follower_and_a_preferred_leader_are_saved_and_repaired),
@@ -397,8 +499,16 @@ int main(void)
         TEST(dropped_keys_may_differ),
         TEST(a_difference_that_does_not_repeat_is_ignored),
         TEST(no_replica_is_read_while_a_node_is_down),
-        cmocka_unit_test_prestate_setup_teardown(scrubs_start_automatically_once_in_an_interval,
-                                                 set_up, tear_down, &ten_seconds),
+        TEST_OF(scrubs_start_automatically_once_in_an_interval, &automatic),
+        IN_PIECES(equal_replicas_are_left_alone),
+        IN_PIECES(a_follower_and_a_preferred_leader_are_saved_and_repaired),
+        IN_PIECES(a_replica_that_cannot_be_saved_is_not_discarded),
+        IN_PIECES(without_a_majority_there_is_only_an_alert),
+        IN_PIECES(dropped_keys_may_differ),
+        IN_PIECES(no_replica_is_read_while_a_node_is_down),
+        TEST_OF(pieces_together_keep_the_pace_of_a_node, &slow_pieces),
+        TEST_OF(differences_in_many_pieces_are_all_repaired, &pieces),
+        TEST_OF(no_node_reads_during_the_turn_of_a_peer, &pieces),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
