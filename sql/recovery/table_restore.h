@@ -32,6 +32,8 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
 
 /* table_restore_job.c */
 void table_restore_register(struct sql_database *db);
+/* Returns the status that makes the job, or a piece, fail or try again after this error. */
+enum status table_restore_classify(enum status st, struct err *err) MRD_CHECKED;
 /* Opens what the request reads from. The request must outlive the source. */
 enum status table_restore_open_source(struct sql_database *db, const struct restore_spec *r,
                                       const struct txn_patience *how, struct restore_source **out,
@@ -97,6 +99,8 @@ struct restore_run {
     struct bytes after;    /* its last key that is loaded; empty: none is */
     uint64_t n_rows;       /* loaded so far, of all tables */
     struct bytes warnings; /* for the client, one a line */
+    /* Those that remain, while `table` is loaded in pieces. n_rows then has none of its rows. */
+    struct buf pieces;
 };
 
 /* table_restore_job.c: sets `run->later`, and warns of sequences that may repeat values. */
@@ -109,6 +113,8 @@ enum status restore_find_position(struct restore_run *run, const struct object *
 /* table_restore_session.c: the job's session */
 enum status restore_open_session(struct restore_run *run, struct err *err) MRD_CHECKED;
 void restore_close_session(struct restore_run *run);
+/* For the schema changes of staging.h. */
+struct ddl_env restore_change_env(const struct restore_run *run);
 enum status restore_sql(struct restore_run *run, const char *sql, struct err *err) MRD_CHECKED;
 /* The statement's warnings become the restore's. */
 enum status restore_sql_with_warnings(struct restore_run *run, const char *sql,

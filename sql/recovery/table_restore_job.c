@@ -10,7 +10,7 @@
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
-#include "sql/recovery/table_restore.h"
+#include "sql/recovery/table_restore_pieces.h"
 #include "txn/admin/protection.h"
 
 enum { OWNER_MAX = 48 };
@@ -258,7 +258,7 @@ out:
 
 /* Decides whether the job fails or is tried again. The runner repeats a task after any error of
  * class 53, but of those only a full disk may pass. So may a read-only cluster. */
-static enum status classify(enum status st, struct err *err)
+enum status table_restore_classify(enum status st, struct err *err)
 {
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) == 0)
         return err->st = ST_RETRY;
@@ -296,8 +296,9 @@ out:
     catalog_unref(run.named);
     catalog_unref(run.then);
     restore_source_close(run.source);
+    buf_fini(&run.pieces);
     arena_fini(&run.mem);
-    return classify(st, err);
+    return table_restore_classify(st, err);
 }
 
 struct restore_result table_restore_result_of(const struct job *job)
@@ -337,4 +338,5 @@ void table_restore_register(struct sql_database *db)
                                                     .end = end_job,
                                                     .may_take = may_take,
                                                     .changes_data = true});
+    restore_piece_register(db);
 }

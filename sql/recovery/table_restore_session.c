@@ -12,7 +12,8 @@
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
 
-enum { CHECKPOINT_FORMAT = 1, TRANSACTION_TRIES = 20, WARNING_BYTES = 1024, WARNINGS_BYTES = 4096 };
+enum { CHECKPOINT_FORMAT = 1, PIECES_CHECKPOINT_FORMAT = 2 /* also has a list of pieces */ };
+enum { TRANSACTION_TRIES = 20, WARNING_BYTES = 1024, WARNINGS_BYTES = 4096 };
 
 static void cancel_statement(void *session)
 {
@@ -88,6 +89,18 @@ void restore_close_session(struct restore_run *run)
     job_task_on_stop(run->task, NULL, NULL);
     session_close(run->session);
     run->session = NULL;
+}
+
+struct ddl_env restore_change_env(const struct restore_run *run)
+{
+    struct ddl_env env = {.space = run->db->opts.space,
+                          .cache = run->db->cache,
+                          .jobs = run->db->opts.jobs,
+                          .memory = run->db->opts.statement_memory,
+                          .history_ns = run->db->opts.history_ns};
+
+    env.cancel = job_task_stop_flag(run->task);
+    return env;
 }
 
 static enum status run_sql(struct restore_run *run, const char *sql, const struct sql_sink *sink,
@@ -315,12 +328,14 @@ enum status restore_save(struct restore_run *run, struct txn *t, enum restore_ph
     struct buf row = {0};
     enum status st;
 
-    buf_put_u8(&row, CHECKPOINT_FORMAT);
+    buf_put_u8(&row, run->pieces.len > 0 ? PIECES_CHECKPOINT_FORMAT : CHECKPOINT_FORMAT);
     buf_put_u8(&row, (uint8_t)phase);
     buf_put_varint(&row, run->table);
     buf_put_bytes(&row, run->after);
     buf_put_varint(&row, run->n_rows);
     buf_put_bytes(&row, run->warnings);
+    if (run->pieces.len > 0)
+        buf_put_bytes(&row, buf_bytes(&run->pieces));
     TRY(job_task_save(run->task, t, buf_bytes(&row), err));
     if (phase == PHASE_DONE) {
         buf_reset(&row);
@@ -346,7 +361,9 @@ enum status restore_read_checkpoint(struct restore_run *run, struct err *err)
     run->after = rd_bytes(&r);
     run->n_rows = rd_varint(&r);
     run->warnings = rd_bytes(&r);
-    if (r.bad || format != CHECKPOINT_FORMAT || run->phase > PHASE_DONE)
+    if (format == PIECES_CHECKPOINT_FORMAT)
+        buf_assign(&run->pieces, rd_bytes(&r));
+    if (r.bad || (format != CHECKPOINT_FORMAT && run->pieces.len == 0) || run->phase > PHASE_DONE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
                        "the checkpoint of a restore job is damaged or has an unknown format");
     return ST_OK;

@@ -10,9 +10,9 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/exec/exec_write.h"
-#include "sql/recovery/restore/load.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
+#include "sql/recovery/table_restore_pieces.h"
 #include "sql/recovery/table_restore_script.h"
 #include "sql/session/guest_session.h"
 
@@ -64,23 +64,11 @@ out:
     return st;
 }
 
-static struct ddl_env change_env(const struct restore_run *run)
-{
-    struct ddl_env env = {.space = run->db->opts.space,
-                          .cache = run->db->cache,
-                          .jobs = run->db->opts.jobs,
-                          .memory = run->db->opts.statement_memory,
-                          .history_ns = run->db->opts.history_ns};
-
-    env.cancel = job_task_stop_flag(run->task);
-    return env;
-}
-
 static enum status begin_loading(void *arg, struct txn *t, struct err *err)
 {
     struct restore_run *run = arg;
     const struct restore_spec *r = &run->request;
-    const struct ddl_env env = change_env(run);
+    const struct ddl_env env = restore_change_env(run);
     enum status st = restore_save(run, t, PHASE_LOAD, err);
 
     if (st != ST_OK || !r->same_cluster || r->trial)
@@ -210,7 +198,10 @@ static enum status load_table(const struct staged *g, const struct object *from,
     run->table = from->id;
     TRY(await_residency(g, from->id, &o.to, err));
     o.known = run->session->catalog;
-    st = restore_load(&o, &loaded, err);
+    st = restore_load_in_pieces(run, &o, load.status, &loaded, err);
+    o.known = run->session->catalog; /* the session may have taken a newer one */
+    if (st == ST_NOTFOUND)
+        st = restore_load(&o, &loaded, err);
     if (st == ST_REJECT && table_has_computed(from->table) &&
         (err->sqlstate[0] == '2' ? err->hint[0] == '\0' : strncmp(err->sqlstate, "42", 2) == 0))
         (void)err_hint(
@@ -391,7 +382,7 @@ out:
 static enum status publish_database(void *arg, struct txn *t, struct err *err)
 {
     struct restore_run *run = arg;
-    const struct ddl_env env = change_env(run);
+    const struct ddl_env env = restore_change_env(run);
     enum status st = restore_save(run, t, PHASE_DONE, err);
 
     if (st != ST_OK)
@@ -434,7 +425,7 @@ out:
 static enum status create_staging(void *arg, struct txn *t, struct err *err)
 {
     const struct restore_run *run = arg;
-    const struct ddl_env env = change_env(run);
+    const struct ddl_env env = restore_change_env(run);
 
     return staging_create(&env, t, run->source->all, &run->request, run->job, err);
 }

@@ -1,9 +1,12 @@
 #include "sql/recovery/restore/load.h"
 
+#include <stdlib.h>
+
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/fault.h"
+#include "base/mutant.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
@@ -33,7 +36,7 @@ struct record {
     struct bytes key, value;
 };
 
-struct loader {
+struct restore_loader {
     const struct restore_load_options *o;
     const bool *stop; /* o->stop, except after a stall */
     struct {
@@ -112,7 +115,7 @@ static bool computes_with_objects(const struct table *t, const struct index *ix)
 
 /* Could rows that did not conflict in the index at the source conflict in it today? A restored
  * database brings its own functions and collations, but not its version of ICU. */
-static bool may_conflict_today(const struct loader *l, const struct index *ix)
+static bool may_conflict_today(const struct restore_loader *l, const struct index *ix)
 {
     const struct index *was = table_index(l->o->from, ix->name);
 
@@ -151,7 +154,7 @@ static bool refuses_null(const struct catalog *c, uint32_t domain)
 }
 
 /* Could the column's domain refuse a value that it accepted at the source? */
-static bool has_stricter_domain(const struct loader *l, size_t column)
+static bool has_stricter_domain(const struct restore_loader *l, size_t column)
 {
     const struct catalog *then = l->o->source->all, *now = l->catalog;
     int source = l->mapping.sources[column];
@@ -172,7 +175,7 @@ static bool has_stricter_domain(const struct loader *l, size_t column)
 }
 
 /* Restored tables use the domains, functions and parents of today. */
-static void choose_checks(struct loader *l)
+static void choose_checks(struct restore_loader *l)
 {
     const struct restore_load_options *o = l->o;
     const struct table *t = l->to;
@@ -203,11 +206,11 @@ static void choose_checks(struct loader *l)
     }
 }
 
-static enum status use_catalog(struct loader *l, struct catalog *c_take, struct err *err)
+static enum status use_catalog(struct restore_loader *l, struct catalog *c_take, struct err *err)
 {
     const struct restore_load_options *o = l->o;
     struct catalog *c =
-        o->known->from == c_take->from
+        o->known != NULL && o->known->from == c_take->from
             ? catalog_ref(o->known)
             : catalog_of_database(c_take,
                                   catalog_table_by_id(c_take, o->to) == NULL
@@ -240,7 +243,7 @@ static enum status use_catalog(struct loader *l, struct catalog *c_take, struct 
     return bind_computed(&opts, l->to, 0, &l->rules.computed, &l->rules.n_computed, err);
 }
 
-static enum status follow_catalog(struct loader *l, struct txn_schema_lease *out_lease,
+static enum status follow_catalog(struct restore_loader *l, struct txn_schema_lease *out_lease,
                                   struct err *err)
 {
     const struct txn_patience how = {.cancel = l->stop};
@@ -258,7 +261,7 @@ static enum status follow_catalog(struct loader *l, struct txn_schema_lease *out
     return st;
 }
 
-static enum status read_batch(struct loader *l, struct err *err)
+static enum status read_batch(struct restore_loader *l, struct err *err)
 {
     const struct table *from = l->o->from;
     struct bytes key, value;
@@ -281,7 +284,7 @@ out:
     return l->at_end ? ST_OK : st;
 }
 
-static enum status make_row(struct loader *l, const struct rules_env *rules,
+static enum status make_row(struct restore_loader *l, const struct rules_env *rules,
                             struct rules_source source, size_t i, struct datum **out,
                             struct err *err)
 {
@@ -304,7 +307,8 @@ out:
 }
 
 /* A function in an index may read settings or run statements, which takes a session. */
-static enum status make_rows(struct loader *l, struct txn *t, struct datum **out, struct err *err)
+static enum status make_rows(struct restore_loader *l, struct txn *t, struct datum **out,
+                             struct err *err)
 {
     struct func_env env = l->env;
     struct table_rules bound = l->rules;
@@ -329,8 +333,8 @@ out:
 }
 
 /* The fault points do the damage that the comparison of digests must find. */
-static enum status insert_row(const struct loader *l, struct write_env *w, struct datum *row,
-                              struct err *err)
+static enum status insert_row(const struct restore_loader *l, struct write_env *w,
+                              struct datum *row, struct err *err)
 {
     size_t last = l->to->n_columns - 1;
 
@@ -343,7 +347,7 @@ static enum status insert_row(const struct loader *l, struct write_env *w, struc
     return write_insert(w, row, err);
 }
 
-static enum status insert_rows(struct loader *l, struct txn *t, struct datum *const *rows,
+static enum status insert_rows(struct restore_loader *l, struct txn *t, struct datum *const *rows,
                                struct err *err)
 {
     struct write_env w = {
@@ -372,7 +376,7 @@ out:
     return st;
 }
 
-static enum status check_rows(struct loader *l, struct txn *t, struct datum *const *rows,
+static enum status check_rows(struct restore_loader *l, struct txn *t, struct datum *const *rows,
                               struct err *err)
 {
     const struct ask_options o = {.catalog = l->catalog,
@@ -395,7 +399,7 @@ out:
 
 static enum status insert_batch(struct txn *t, void *arg, struct err *err)
 {
-    struct loader *l = arg;
+    struct restore_loader *l = arg;
     const struct restore_load_options *o = l->o;
     struct txn_schema_lease lease;
     struct datum **rows;
@@ -403,8 +407,12 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
 
     arena_reset(&l->rows_mem);
     ASSERT(l->batch.n > 0); /* RT2: the fence is part of saving its last key */
+    ASSERT((o->save != NULL) != (o->version != 0));
     rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
     TRY(follow_catalog(l, &lease, err));
+    if (o->version != 0 && l->to->version != o->version && !MUTATED(restore_piece_unbounded))
+        return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: table \"%s\" has changed", o->from->name);
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
     txn_allow_slack(t);
@@ -414,12 +422,13 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     TRY(insert_rows(l, t, rows, err));
     if (l->checks_rows)
         TRY(check_rows(l, t, rows, err));
-    TRY(o->save(o->arg, t, l->batch.items[l->batch.n - 1].key, l->n_rows + l->batch.n, err));
+    if (o->save != NULL)
+        TRY(o->save(o->arg, t, l->batch.items[l->batch.n - 1].key, l->n_rows + l->batch.n, err));
 out:
     return st;
 }
 
-static enum status write_batch(struct loader *l, struct err *err)
+static enum status write_batch(struct restore_loader *l, struct err *err)
 {
     enum status st = txn_run(l->o->space, (struct txn_work){insert_batch, .arg = l},
                              &(struct txn_patience){.cancel = l->stop}, err);
@@ -432,8 +441,8 @@ static enum status write_batch(struct loader *l, struct err *err)
 }
 
 /* The fault point restore.stall pauses for ARG ms. The batch then misses the order to stop, as it
- * may on a node that was stalled, and only the fence keeps it from committing. */
-static void stall_if_armed(struct loader *l)
+ * may on a node that was stalled, and only RT2 keeps it from committing. */
+static void stall_if_armed(struct restore_loader *l)
 {
     int64_t ms;
 
@@ -443,31 +452,85 @@ static void stall_if_armed(struct loader *l)
     l->stop = NULL;
 }
 
+static struct restore_loader *loader_alloc(const struct restore_load_options *o)
+{
+    struct restore_loader *l = xcalloc(1, sizeof *l);
+
+    l->o = o;
+    l->stop = o->stop;
+    arena_init(&l->batch_mem, 0);
+    arena_init(&l->rows_mem, 0);
+    arena_init(&l->table_mem, 0);
+    return l;
+}
+
+void restore_loader_free(struct restore_loader *l)
+{
+    if (l == NULL)
+        return;
+    catalog_unref(l->catalog);
+    ARRAY_FINI(&l->batch);
+    buf_fini(&l->pool.key);
+    buf_fini(&l->pool.key2);
+    buf_fini(&l->pool.value);
+    arena_fini(&l->table_mem);
+    arena_fini(&l->rows_mem);
+    arena_fini(&l->batch_mem);
+    free(l);
+}
+
+enum status restore_loader_new(const struct restore_load_options *o, struct restore_loader **out,
+                               struct err *err)
+{
+    enum status st = o->keys.end.len > 0
+                         ? restore_rows_seek_in(o->source, o->from, o->keys, o->after, err)
+                         : restore_rows_seek(o->source, o->from, o->after, err);
+
+    if (st == ST_OK)
+        *out = loader_alloc(o);
+    return st;
+}
+
+enum status restore_loader_step(struct restore_loader *l, struct restore_loaded *out,
+                                struct err *err)
+{
+    enum status st;
+
+    ASSERT(!l->at_end);
+    TRY(read_batch(l, err));
+    stall_if_armed(l);
+    if (l->batch.n > 0)
+        TRY(write_batch(l, err));
+    *out = (struct restore_loaded){
+        .n_rows = l->n_rows, .has_stale_oids = l->has_stale_oids, .at_end = l->at_end};
+    if (!l->at_end)
+        out->last_key = l->batch.items[l->batch.n - 1].key;
+out:
+    return st;
+}
+
 enum status restore_load(const struct restore_load_options *o, struct restore_loaded *out,
                          struct err *err)
 {
-    struct loader l = {.o = o, .stop = o->stop};
-    enum status st;
+    struct restore_loader *l = NULL;
+    enum status st = restore_loader_new(o, &l, err);
 
-    arena_init(&l.batch_mem, 0);
-    arena_init(&l.rows_mem, 0);
-    arena_init(&l.table_mem, 0);
-    TRY(restore_rows_seek(o->source, o->from, o->after, err));
-    while (!l.at_end) {
-        TRY(read_batch(&l, err));
-        stall_if_armed(&l);
-        if (l.batch.n > 0)
-            TRY(write_batch(&l, err));
-    }
-    *out = (struct restore_loaded){l.n_rows, l.has_stale_oids};
-out:
-    catalog_unref(l.catalog);
-    ARRAY_FINI(&l.batch);
-    buf_fini(&l.pool.key);
-    buf_fini(&l.pool.key2);
-    buf_fini(&l.pool.value);
-    arena_fini(&l.table_mem);
-    arena_fini(&l.rows_mem);
-    arena_fini(&l.batch_mem);
+    while (st == ST_OK && !l->at_end)
+        st = restore_loader_step(l, out, err);
+    restore_loader_free(l);
+    return st;
+}
+
+enum status restore_load_is_repeatable(const struct restore_load_options *o, bool *out,
+                                       struct err *err)
+{
+    struct restore_loader *l = loader_alloc(o);
+    struct txn_schema_lease lease;
+    enum status st = follow_catalog(l, &lease, err);
+
+    if (st == ST_OK)
+        *out = !l->checks_keys && l->checked_late == 0 && l->checked.n_constraints == 0 &&
+               (table_row_id(l->to) < 0 || table_row_id(o->from) >= 0);
+    restore_loader_free(l);
     return st;
 }

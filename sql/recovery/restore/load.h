@@ -16,7 +16,8 @@
 struct restore_load_options {
     struct txn_space *space;
     struct catalog_cache *cache;
-    /* A catalog of the staged table's database. While it is current, no other has to be made. */
+    /* A catalog of the staged table's database. While it is current, no other has to be made.
+     * May be NULL. */
     struct catalog *known;
     struct faults *faults; /* may be NULL */
     struct guest_factory guests;
@@ -26,6 +27,10 @@ struct restore_load_options {
     const struct table *from; /* of source->all */
     uint32_t to;              /* the id of the staged table */
     struct bytes after;       /* the source's last key that is loaded already; empty: none is */
+    struct key_span keys;     /* of the source, to which the load is limited; zeroed: no limit */
+    /* RT2 needs one of the next two. A batch fails with ST_RETRY unless the staged table has this
+     * version; 0: any will do. */
+    uint32_t version;
     /* Fences a batch's transaction and stores the position in it. It is called again if the
      * transaction is repeated. n_rows counts from the start of restore_load(). */
     enum status (*save)(void *arg, struct txn *t, struct bytes last_key, uint64_t n_rows,
@@ -36,11 +41,27 @@ struct restore_load_options {
 struct restore_loaded {
     uint64_t n_rows;
     bool has_stale_oids; /* see oid_mapping.has_missed */
+    bool at_end;
+    struct bytes last_key; /* of the source, unless at_end; valid until the next batch */
 };
 
 /* After an error, the last position that was committed tells where to continue. */
 enum status restore_load(const struct restore_load_options *o, struct restore_loaded *out,
                          struct err *err) MRD_CHECKED;
+
+/* The same, one batch at a time. The options must outlive the loader. */
+struct restore_loader;
+enum status restore_loader_new(const struct restore_load_options *o, struct restore_loader **out,
+                               struct err *err) MRD_CHECKED;
+/* *out covers all batches so far. After an error the loader can only be freed. */
+enum status restore_loader_step(struct restore_loader *l, struct restore_loaded *out,
+                                struct err *err) MRD_CHECKED;
+void restore_loader_free(struct restore_loader *l); /* NULL is fine */
+
+/* Finds whether a batch may be written twice. It may not if it would make new row ids, or would be
+ * checked against other rows. */
+enum status restore_load_is_repeatable(const struct restore_load_options *o, bool *out,
+                                       struct err *err) MRD_CHECKED;
 
 /* Can the rows that a foreign key refers to differ from those at the source? `c` is the source's
  * catalog. */

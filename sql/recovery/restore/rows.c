@@ -2,11 +2,46 @@
 
 #include <inttypes.h>
 
+#include "base/text.h"
 #include "sql/bind/bind.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/types/cast.h"
+
+struct key_span restore_rows_span(const struct table *t, struct arena *mem)
+{
+    struct buf start = {0}, end = {0};
+
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    return (struct key_span){buf_finish_bytes(&start, mem), buf_finish_bytes(&end, mem)};
+}
+
+struct bytes restore_rows_rebase(struct bytes key, struct bytes from, struct key_span to,
+                                 struct arena *mem)
+{
+    struct buf out = {0};
+
+    if (!bytes_starts(key, from))
+        return to.end;
+    buf_assign(&out, to.start);
+    buf_put(&out, key.ptr + from.len, key.len - from.len);
+    return buf_finish_bytes(&out, mem);
+}
+
+enum status restore_rows_seek_in(struct restore_source *s, const struct table *t,
+                                 struct key_span keys, struct bytes after, struct err *err)
+{
+    struct buf start = {0};
+    enum status st;
+
+    buf_assign(&start, after.len > 0 ? after : keys.start);
+    if (after.len > 0)
+        buf_put_u8(&start, 1); /* behind all versions of that key, and before any other key */
+    st = s->ops->seek(s, t, key_end_min(buf_bytes(&start), keys.end), keys.end, err);
+    buf_fini(&start);
+    return st;
+}
 
 enum status restore_rows_seek(struct restore_source *s, const struct table *t, struct bytes after,
                               struct err *err)
@@ -15,11 +50,8 @@ enum status restore_rows_seek(struct restore_source *s, const struct table *t, s
     enum status st;
 
     row_put_range(&start, &end, t, &t->indexes[0]);
-    if (after.len > 0) {
-        buf_assign(&start, after);
-        buf_put_u8(&start, 1); /* behind all versions of that key, and before any other key */
-    }
-    st = s->ops->seek(s, t, buf_bytes(&start), buf_bytes(&end), err);
+    st = restore_rows_seek_in(s, t, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, after,
+                              err);
     buf_fini(&start);
     buf_fini(&end);
     return st;

@@ -11,10 +11,21 @@
 #include "sql/recovery/restore/oid_mapping.h"
 #include "sql/recovery/restore/source.h"
 
+/* Returns the keys among which the table's rows lie, in mem. All begin with the span's start. */
+struct key_span restore_rows_span(const struct table *t, struct arena *mem);
+/* Returns the key of the table with the span `to` that corresponds to a key of the table whose span
+ * starts with `from`, or to the end of that span. The order of keys is kept. */
+struct bytes restore_rows_rebase(struct bytes key, struct bytes from, struct key_span to,
+                                 struct arena *mem);
+
 /* Puts the source's cursor on the table's rows: behind the key `after`, or if that is empty before
  * the first. */
 enum status restore_rows_seek(struct restore_source *s, const struct table *t, struct bytes after,
                               struct err *err) MRD_CHECKED;
+/* The same for only those rows that lie in `keys`. */
+enum status restore_rows_seek_in(struct restore_source *s, const struct table *t,
+                                 struct key_span keys, struct bytes after,
+                                 struct err *err) MRD_CHECKED;
 /* Returns the table's next row, valid until the source moves. ST_NOTFOUND at the end. */
 enum status restore_rows_next(struct restore_source *s, const struct table *t,
                               struct bytes *out_key, struct bytes *out_value,

@@ -8,10 +8,16 @@
 #ifndef MRD_SQL_RECOVERY_RESTORE_SOURCE_H
 #define MRD_SQL_RECOVERY_RESTORE_SOURCE_H
 
+#include "base/key_span.h"
 #include "recovery/format/salvaged.h"
 #include "sql/catalog/catalog.h"
 
 struct restore_source;
+
+struct restore_cuts {
+    struct bytes *keys; /* ascending */
+    size_t n;
+};
 
 struct restore_source_ops {
     /* Puts the cursor before the keys in [start, end). They are rows of t, unless that is NULL. */
@@ -24,6 +30,9 @@ struct restore_source_ops {
     enum status (*sequence)(struct restore_source *s, struct bytes key, struct bytes *out_value,
                             struct err *err);
     void (*close)(struct restore_source *s);
+    /* Finds at most n_max keys inside the span that divide its rows about evenly, in mem. */
+    enum status (*cut)(struct restore_source *s, struct key_span span, size_t n_max,
+                       struct arena *mem, struct restore_cuts *out, struct err *err);
 };
 
 struct restore_source {

@@ -8,6 +8,9 @@
 #include "sql/recovery/restore/source.h"
 #include "storage/mvcc/large_format.h"
 
+/* A table is cut into parts of PART_BYTES, or into PARTS_MIN smaller ones. */
+enum { PART_BYTES = 64 << 20, PART_BYTES_MIN = 512 << 10, PARTS_MIN = 6 };
+
 struct backups_source {
     struct restore_source source;
     struct backup_folder folder;
@@ -148,6 +151,30 @@ static enum status backups_sequence(struct restore_source *s, struct bytes key,
     return ST_OK;
 }
 
+static enum status backups_cut(struct restore_source *s, struct key_span span, size_t n_max,
+                               struct arena *mem, struct restore_cuts *out, struct err *err)
+{
+    struct backups_source *b = (struct backups_source *)s;
+    struct backup_part *parts;
+    uint64_t total = 0, n_wanted;
+    size_t n;
+    enum status st;
+
+    *out = (struct restore_cuts){.keys = arena_alloc(mem, n_max * sizeof *out->keys)};
+    TRY(backup_reader_split(b->reader, span, UINT64_MAX, mem, &parts, &n, err));
+    for (size_t i = 0; i < n; i++)
+        total += parts[i].raw_bytes;
+    if (total < PARTS_MIN * (uint64_t)PART_BYTES_MIN)
+        return ST_OK;
+    n_wanted = total / PART_BYTES > PARTS_MIN ? total / PART_BYTES : PARTS_MIN;
+    TRY(backup_reader_split(b->reader, span, total / (n_wanted < n_max ? n_wanted : n_max), mem,
+                            &parts, &n, err));
+    for (size_t i = 1; i < n && out->n < n_max; i++)
+        out->keys[out->n++] = parts[i].span.start;
+out:
+    return st;
+}
+
 static void backups_close(struct restore_source *s)
 {
     struct backups_source *b = (struct backups_source *)s;
@@ -166,7 +193,7 @@ static void backups_close(struct restore_source *s)
 static struct backups_source *source_new(const struct backup_folder *folder)
 {
     static const struct restore_source_ops ops = {backups_seek, backups_next, backups_sequence,
-                                                  backups_close};
+                                                  backups_close, backups_cut};
     struct backups_source *b = xcalloc(1, sizeof *b);
 
     b->source.ops = &ops;

@@ -7,10 +7,13 @@
 #include "sql/limits.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/core/conflict.h"
 
 struct history {
     struct restore_source source;
+    struct txn_space *space;
+    struct txn_patience how;
     struct txn *txn;
     struct txn_scan *scan;
 };
@@ -52,6 +55,23 @@ static enum status history_next(struct restore_source *s, struct bytes *out_key,
     return explain(s->ts, txn_scan_next(h->scan, out_key, out_value, err), err);
 }
 
+/* The tablets of today are the only measure of the rows of then that costs no scan. */
+static enum status history_cut(struct restore_source *s, struct key_span span, size_t n_max,
+                               struct arena *mem, struct restore_cuts *out, struct err *err)
+{
+    const struct history *h = (struct history *)s;
+    struct txn_tablets list;
+    enum status st = txn_tablets_in(h->space, span, &h->how, mem, &list, err);
+
+    if (st != ST_OK)
+        return st;
+    *out = (struct restore_cuts){.keys = arena_alloc(mem, n_max * sizeof *out->keys)};
+    for (size_t step = (list.n + n_max) / (n_max + 1), i = step; i < list.n; i += step)
+        out->keys[out->n++] = list.items[i].start;
+    ASSERT(out->n <= n_max);
+    return ST_OK;
+}
+
 static void history_close(struct restore_source *s)
 {
     struct history *h = (struct history *)s;
@@ -77,11 +97,14 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
                                    const struct txn_patience *how, struct restore_source **out,
                                    struct err *err)
 {
-    static const struct restore_source_ops ops = {history_seek, history_next, NULL, history_close};
+    static const struct restore_source_ops ops = {history_seek, history_next, NULL, history_close,
+                                                  history_cut};
     struct history *h = xcalloc(1, sizeof *h);
     enum status st;
 
     h->source = (struct restore_source){.ops = &ops, .ts = ts};
+    h->space = space;
+    h->how = *how;
     TRY(begin_at(space, ts, how, &h->txn, err));
     txn_in_background(h->txn);
     TRY(explain(ts, catalog_read(h->txn, NULL, &system_views, &h->source.all, err), err));

@@ -606,9 +606,10 @@ out:
     return st;
 }
 
-enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
-                                   const struct catalog *named, const struct restore_spec *r,
-                                   uint32_t database, struct err *err)
+static enum status change_in(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
+                             uint32_t database,
+                             enum status (*fn)(struct change *, const void *, struct err *),
+                             const void *arg, struct err *err)
 {
     const struct txn_patience how = {.cancel = env->cancel};
     struct change_script s;
@@ -619,10 +620,31 @@ enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
     script_init(&s, env, t, r);
     s.env.database = database;
     s.env.changed = &changed;
-    st = ddl_change(&s.env, put_origins, &(struct origins){named, r}, NULL, &ts, err);
+    st = ddl_change(&s.env, fn, arg, NULL, &ts, err);
     if (st == ST_OK && changed)
         st = catalog_seal(env->cache, env->space, t, &how, err);
     return script_finish(&s, st, err);
+}
+
+enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
+                                   const struct catalog *named, const struct restore_spec *r,
+                                   uint32_t database, struct err *err)
+{
+    return change_in(env, t, r, database, put_origins, &(struct origins){named, r}, err);
+}
+
+static enum status put_unchanged(struct change *c, const void *id, struct err *err)
+{
+    const struct table *t = catalog_table_by_id(c->catalog, *(const uint32_t *)id);
+
+    return t == NULL ? ST_OK : put_table(c, table_copy(c, t, 0), err);
+}
+
+enum status staging_renew_version(const struct ddl_env *env, struct txn *t,
+                                  const struct restore_spec *r, uint32_t database, uint32_t table,
+                                  struct err *err)
+{
+    return change_in(env, t, r, database, put_unchanged, &table, err);
 }
 
 enum status staging_publish_database(const struct ddl_env *env, struct txn *t,

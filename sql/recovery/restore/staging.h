@@ -52,6 +52,10 @@ enum status staging_create(const struct ddl_env *env, struct txn *t, struct cata
 enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
                                    const struct catalog *named, const struct restore_spec *r,
                                    uint32_t database, struct err *err) MRD_CHECKED;
+/* Gives a staged table of that database a new version, and changes nothing else. */
+enum status staging_renew_version(const struct ddl_env *env, struct txn *t,
+                                  const struct restore_spec *r, uint32_t database, uint32_t table,
+                                  struct err *err) MRD_CHECKED;
 /* Drops the staging schemas or database with their contents. Does nothing if there are none. */
 enum status staging_drop(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
                          uint64_t job, struct err *err) MRD_CHECKED;
