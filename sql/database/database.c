@@ -146,7 +146,7 @@ void sql_database_close(struct sql_database *db)
 
 void sql_database_answer(struct sql_database *db, struct bytes question, struct buf *out)
 {
-    if (!sequence_peers_serve(db, question, out) && !quotas_serve(db->quotas, question, out) &&
+    if (!quotas_serve(db->quotas, question, out) &&
         !objectives_serve(db->objectives, question, out) &&
         !statement_cluster_serve(db->statement_stats, question, out) &&
         !trace_store_serve(sql_database_traces(db), question, out) &&

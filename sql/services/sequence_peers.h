@@ -15,7 +15,7 @@
 struct sql_database;
 
 struct sequence_peers sequence_peers_of(struct sql_database *db);
-/* Serves another node's question. Returns false if it is of another kind. */
+/* Serves another node's question. Returns false if it is of another kind. Does not block. */
 bool sequence_peers_serve(struct sql_database *db, struct bytes question, struct buf *out);
 
 #endif

@@ -20,8 +20,7 @@ struct peers {
     struct rpc *rpc;
     struct store *store;
     struct activity_peers calls;
-    void (*answer)(void *arg, struct bytes question, struct buf *out);
-    void *answer_arg;
+    struct peers_answerer answerer;
     pthread_t thread;
     bool started; /* the thread exists */
 
@@ -43,13 +42,29 @@ static void refuse(struct peers *p, struct rpc_token token)
     rpc_reply(p->rpc, token, ST_RETRY, bytes_of(NULL, 0), &err);
 }
 
+/* Statements wait for these answers, which must not queue behind a scan of the incident history.
+ * The lock keeps peers_stop() from returning meanwhile. */
+static bool answer_at_once(struct peers *p, const struct rpc_msg *msg)
+{
+    struct buf out = {0};
+    bool is_answered;
+
+    pthread_mutex_lock(&p->mu);
+    is_answered = p->running && p->answerer.answer_at_once(p->answerer.arg, msg->payload, &out);
+    pthread_mutex_unlock(&p->mu);
+    if (is_answered)
+        rpc_reply(p->rpc, msg->token, ST_OK, buf_bytes(&out), NULL);
+    buf_fini(&out);
+    return is_answered;
+}
+
 static void on_question(void *arg, const struct rpc_msg *msg)
 {
     struct peers *p = arg;
     struct question *q;
     bool taken;
 
-    if (!msg->wants_reply)
+    if (!msg->wants_reply || answer_at_once(p, msg))
         return;
     q = xmalloc(sizeof *q + msg->payload.len);
     *q = (struct question){.token = msg->token, .len = msg->payload.len};
@@ -96,7 +111,7 @@ static void *answer_all(void *arg)
     while ((q = next_question(p)) != NULL) {
         struct buf out = {0};
 
-        p->answer(p->answer_arg, bytes_of(q->bytes, q->len), &out);
+        p->answerer.answer(p->answerer.arg, bytes_of(q->bytes, q->len), &out);
         rpc_reply(p->rpc, q->token, ST_OK, buf_bytes(&out), NULL);
         buf_fini(&out);
         free(q);
@@ -248,14 +263,11 @@ const struct activity_peers *peers_calls(const struct peers *p)
     return &p->calls;
 }
 
-enum status peers_start(struct peers *p,
-                        void (*answer)(void *arg, struct bytes question, struct buf *out),
-                        void *arg, struct err *err)
+enum status peers_start(struct peers *p, struct peers_answerer answerer, struct err *err)
 {
     int rc;
 
-    p->answer = answer;
-    p->answer_arg = arg;
+    p->answerer = answerer;
     set_running(p, true);
     rc = pthread_create(&p->thread, NULL, answer_all, p);
     if (rc == 0) {

@@ -29,10 +29,16 @@ void peers_ask(struct peers *p, const node_id *nodes, size_t n, struct bytes que
                int64_t deadline_mono_ns, struct peers_told told);
 /* For upgrade_options; valid as long as p. */
 struct upgrade_transport peers_upgrade_transport(struct peers *p);
+struct peers_answerer {
+    /* Runs on the receiving thread, so it must not block. Returns false for a question that `answer`
+     * is to serve. */
+    bool (*answer_at_once)(void *arg, struct bytes question, struct buf *out);
+    void (*answer)(void *arg, struct bytes question, struct buf *out);
+    void *arg;
+};
 /* Questions are answered from now on. */
-enum status peers_start(struct peers *p,
-                        void (*answer)(void *arg, struct bytes question, struct buf *out),
-                        void *arg, struct err *err) MRD_CHECKED;
+enum status peers_start(struct peers *p, struct peers_answerer answerer,
+                        struct err *err) MRD_CHECKED;
 void peers_stop(struct peers *p); /* no more; NULL is fine, as below */
 void peers_free(struct peers *p); /* after rpc_close */
 

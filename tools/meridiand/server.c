@@ -32,6 +32,7 @@
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/services/outdated_indexes.h"
 #include "sql/services/piece_sweep.h"
+#include "sql/services/sequence_peers.h"
 #include "storage/engine/cache_goal.h"
 #include "storage/group/members.h"
 #include "storage/protected_history.h"
@@ -700,6 +701,13 @@ static void open_drills(struct server *sv, const struct options *o, struct logge
     sv->info.drills = sv->drills = drills_new(&drills);
 }
 
+static bool answer_peer_at_once(void *arg, struct bytes question, struct buf *out)
+{
+    const struct server *sv = arg;
+
+    return sequence_peers_serve(sv->db, question, out);
+}
+
 static void answer_peer(void *arg, struct bytes question, struct buf *out)
 {
     struct server *sv = arg;
@@ -803,7 +811,7 @@ enum status server_open(const struct options *opts, struct logger *log,
     sv->wanted = sql_database_wanted(sv->db);
     sv->info.restore = sql_database_restore(sv->db);
     open_monitor(sv);
-    TRY(peers_start(sv->peers, answer_peer, sv, err));
+    TRY(peers_start(sv->peers, (struct peers_answerer){answer_peer_at_once, answer_peer, sv}, err));
     TRY(tracing_start(opts, sv->db, log, sv->metrics, &sv->tracing, err));
     TRY(open_frontend(sv, opts, log, err));
     sv->info.logins = frontend_logins(sv->frontend);
