@@ -160,6 +160,38 @@ void trace_add_wait(enum span_kind kind, int64_t start_mono, struct lock_holder 
     trace_add(thread_trace, &span, 1);
 }
 
+static void cover_polls_locked(struct trace_recorder *r, int64_t start_mono)
+{
+    struct trace_span wait = r->spans.items[r->spans.n - 1];
+    size_t n = 0;
+    bool is_covered = false;
+
+    if (wait.kind != SPAN_LOCK_WAIT || wait.depth != 0 || wait.start_ns < start_mono)
+        return;
+    for (size_t i = 0; i < r->spans.n; i++) {
+        if (r->spans.items[i].depth == 0)
+            is_covered = r->spans.items[i].start_ns >= start_mono;
+        if (!is_covered)
+            r->spans.items[n++] = r->spans.items[i];
+    }
+    wait.duration_ns += wait.start_ns - start_mono;
+    wait.start_ns = start_mono;
+    r->spans.items[n] = wait;
+    r->spans.n = n + 1;
+}
+
+void trace_cover_polls(int64_t start_mono)
+{
+    struct trace_recorder *r = thread_trace.recorder;
+
+    if (r == NULL)
+        return;
+    pthread_mutex_lock(&r->mu);
+    if (thread_trace.statement == r->statement && r->spans.n > 0)
+        cover_polls_locked(r, start_mono);
+    pthread_mutex_unlock(&r->mu);
+}
+
 struct sort_key {
     int64_t start_ns; /* of the topmost ancestor */
     size_t index;

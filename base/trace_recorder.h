@@ -72,6 +72,9 @@ void trace_recorder_unref(struct trace_recorder *r);
 void trace_add(struct trace_ref to, const struct trace_span *spans, size_t n);
 /* Adds a span of the thread's statement, if there is one, that ends now. */
 void trace_add_wait(enum span_kind kind, int64_t start_mono, struct lock_holder holder);
+/* If the thread's last span is a lock wait, moves its start back to start_mono, and drops the spans
+ * that it then covers. That is for a wait whose polls are requests of their own. */
+void trace_cover_polls(int64_t start_mono);
 
 /* Copies the statement's spans, ordered by their start, and returns their number. */
 size_t trace_collect(struct trace_ref from, struct trace_span out[static TRACE_SPANS_MAX],

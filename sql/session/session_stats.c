@@ -140,7 +140,9 @@ static __attribute__((noinline)) void end_with_split(struct session *s, int64_t 
 void session_stats_end(struct session *s, enum status st, const struct err *err)
 {
     struct session_stats *t = &s->stats;
-    struct statement_key key = {t->stmt->fingerprint, s->database, s->who.shown.role};
+    /* Statements that need no catalog, such as SET, may run before the current role is known. */
+    struct statement_key key = {t->stmt->fingerprint, s->database,
+                                s->who.shown.role != 0 ? s->who.shown.role : s->who.login};
     int64_t ns = mono_now() - t->start_mono;
 
     admission_end(&t->ticket);

@@ -6,6 +6,7 @@
 #include "txn/space_int.h"
 
 enum {
+    ANSWER_MS = 10,       /* for a parked request to be woken and answered */
     STAGE_WAIT_MS = 2000, /* replaces OP_WAIT_MS for a staged batch, which is costly to resend */
     ITEMS_PER_MS = 20,    /* extends the deadline of a bulk read */
     WORK_MS = 600,        /* extends the deadline of a large request */
@@ -40,16 +41,26 @@ static int64_t call_deadline(const struct op *op, node_id node, size_t bytes)
     return op->deadline_mono_ns < deadline ? op->deadline_mono_ns : deadline;
 }
 
+/* The call ends at the operation's deadline. A leader that answers a little earlier can still say
+ * who holds the lock, for the error and the trace. The remaining time takes one more call. */
+static int64_t last_answer_at(const struct op *op, node_id node, int64_t now)
+{
+    int64_t rtt = space_rtt_ns(op->s, node);
+    int64_t early = op->deadline_mono_ns - (rtt > 0 ? rtt : 0) - ANSWER_MS * (int64_t)NS_PER_MS;
+
+    return early > now + ANSWER_MS * (int64_t)NS_PER_MS ? early : op->deadline_mono_ns;
+}
+
 /* Returns how long the leader may keep the request parked. A commit that it has not proposed by
  * then can still be cancelled in time. */
-static uint32_t wait_there(struct op *op)
+static uint32_t wait_there(struct op *op, node_id node)
 {
     int64_t now = space_mono(op->s), until = now + park_ms(op) * NS_PER_MS;
 
     if (op->waits_since == 0)
         op->waits_since = now;
     if (op->deadline_mono_ns != 0 && op->deadline_mono_ns < until)
-        until = op->deadline_mono_ns;
+        until = last_answer_at(op, node, now);
     if (op->lock_timeout_ns != 0 && op->waits_since + op->lock_timeout_ns < until)
         until = op->waits_since + op->lock_timeout_ns;
     return until > now ? (uint32_t)((until - now) / NS_PER_MS + 1) : 1;
@@ -63,7 +74,7 @@ void op_call(struct op *op, node_id node)
 
     if (request_locks(op->rq.kind))
         op->at = node;
-    wire_put_request(&b, &op->rq, wait_there(op));
+    wire_put_request(&b, &op->rq, wait_there(op, node));
     deadline = call_deadline(op, node, b.len);
     op->reply = op_reply_new(op, false);
     op->phase = OP_CALLED;

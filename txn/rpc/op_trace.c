@@ -114,7 +114,11 @@ static void add_local_commit(const struct op *op, const struct op_reply *r)
 static void add_failure(const struct op *op, const struct op_reply *r, int64_t end_mono,
                         const char *sqlstate)
 {
-    struct trace_span span = request_span(op, r, end_mono, sqlstate);
+    /* A call that the statement's timeout has cut short says nothing about the cluster. */
+    bool timed_out = !r->here && op->call_until == op->deadline_mono_ns &&
+                     end_mono + NS_PER_MS >= op->deadline_mono_ns;
+    struct trace_span span =
+        request_span(op, r, end_mono, timed_out ? SQLSTATE_QUERY_CANCELED : sqlstate);
 
     if (r->here) {
         span.kind = SPAN_REPLICATION;

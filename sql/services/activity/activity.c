@@ -105,6 +105,8 @@ void activity_close(struct activity *a)
 {
     struct activities *as = a->all;
 
+    /* A session's end releases its advisory locks, and their waiters then ask who it was. */
+    ended_txns_add(as->ended, (struct lock_holder){.session = a->o.id, .role = a->role});
     pthread_mutex_lock(&as->mu);
     if (a->prev != NULL)
         a->prev->next = a->next;

@@ -109,8 +109,14 @@ static void look_here(struct activities *as, struct wanted_list *list)
     }
     pthread_mutex_unlock(&as->mu);
     pthread_mutex_lock(&e->mu);
-    for (size_t i = 0; i < e->n_added && i < ENDED_TXNS_MAX; i++)
-        offer(list, (struct lock_holder){.txn = e->ring[i].txn}, e->ring[i]);
+    for (size_t i = 0; i < e->n_added && i < ENDED_TXNS_MAX; i++) {
+        const struct lock_holder *h = &e->ring[i];
+
+        offer(list,
+              h->txn.start != 0 ? (struct lock_holder){.txn = h->txn}
+                                : (struct lock_holder){.session = h->session},
+              *h);
+    }
     pthread_mutex_unlock(&e->mu);
 }
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/time_account.h"
+#include "base/trace_recorder.h"
 #include "base/wait_state.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
@@ -426,6 +427,8 @@ out:
 
 struct waiting {
     int64_t since, nap; /* mono_now(), ns */
+    uint32_t holder;    /* the session for which it has waited since holder_mono */
+    int64_t holder_mono;
 };
 
 static enum status nap(struct waiting *w, const struct advisory_wait *how, struct err *err)
@@ -433,11 +436,17 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
     struct func_env env = {.cancel = how->patience.cancel,
                            .deadline_mono_ns = how->patience.deadline_mono_ns};
     struct time_span wait = time_span_begin();
+    uint32_t holder = how->holder != NULL ? *how->holder : 0;
 
+    if (w->nap == 0 || holder != w->holder) {
+        w->holder = holder;
+        w->holder_mono = wait.start_mono;
+    }
     w->nap = w->nap == 0 ? NAP_MIN_NS : w->nap < NAP_MAX_NS ? 2 * w->nap : w->nap;
     wait_state_set(WAIT_LOCK);
     mono_sleep_until(mono_now() + w->nap);
-    time_span_end_lock_wait(wait, how->holder != NULL ? *how->holder : 0);
+    time_span_end_lock_wait(wait, holder);
+    trace_cover_polls(w->holder_mono);
     if (how->lock_timeout_ns > 0 && mono_now() - w->since >= how->lock_timeout_ns)
         return err_set(err, ST_REJECT, SQLSTATE_LOCK_NOT_AVAILABLE,
                        "canceling statement due to lock timeout");
