@@ -56,6 +56,7 @@ const char *expiry_table_name(const struct catalog *c, const struct table *t, st
 enum status expiry_open(struct expiry_session *e, struct sql_database *db,
                         struct expiry_timeouts timeouts, struct err *err) MRD_CHECKED;
 void expiry_close(struct expiry_session *e);
+/* The next two return ST_NOTFOUND if the table has changed since the session was opened. */
 enum status expiry_scan(struct expiry_session *e, const struct expiry_window *window,
                         struct arena *mem, struct expiry_scan *out, struct err *err) MRD_CHECKED;
 /* Deletes those of the rows that are still due, in one transaction, and adds their number to

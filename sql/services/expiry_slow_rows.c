@@ -203,6 +203,8 @@ static enum status delete_row(struct worker *w, const struct slow_row *row, uint
     TRY(expiry_open(&e, db, (struct expiry_timeouts){.statement = "10min", .lock = "10s"}, err));
     if (set_running(w, e.session, e.table))
         st = expiry_delete(&e, &key, 1, io_deleted, err);
+    if (st == ST_NOTFOUND) /* the next pass judges the row again */
+        st = ST_OK;
     if (set_running(w, NULL, e.table) && st != ST_OK)
         expiry_log_failure(db, catalog, e.table, err);
 out:

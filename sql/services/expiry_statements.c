@@ -1,7 +1,10 @@
 /* The statements by which row expiry finds and deletes the rows of one table. */
 #include <stdlib.h>
 
+#include "base/clock.h"
+#include "base/fault.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
@@ -147,6 +150,8 @@ static enum status run(struct expiry_session *e, struct buf *sql, struct results
     buf_put_u8(sql, '\0');
     st = session_run(e->session, (const char *)sql->ptr, &sink, err);
     buf_fini(sql);
+    if (st == ST_REJECT && err->reason == REASON_EXPIRY_OUTDATED)
+        return ST_NOTFOUND;
     place_hide_values(e->catalog, e->table->id, st, err);
     return st;
 }
@@ -177,7 +182,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     e->session->env.user = &e->owner;
     if (!e->owner.superuser)
         tenancy_open_job(&e->session->tenancy, db->quotas, e->session->database);
-    e->session->gives_way = true; /* a trigger may take minutes */
+    e->session->expiring = e->table;
 out:
     return st;
 }
@@ -221,8 +226,11 @@ enum status expiry_delete(struct expiry_session *e, const char *const *keys, siz
 {
     struct results r = {0};
     struct buf sql = {0};
+    int64_t stall_ms;
     enum status st;
 
+    if (faults_hit(e->session->db->opts.faults, "expiry.stall", &stall_ms))
+        mono_sleep_until(mono_now() + stall_ms * NS_PER_MS);
     buf_printf(&sql, "DELETE FROM ");
     put_table(&sql, e->table);
     buf_printf(&sql, " WHERE (");

@@ -257,8 +257,10 @@ struct session {
     struct catalog *
         snapped; /* REPEATABLE READ: that of its snapshot, if there is a newer one; a reference, or NULL */
     struct catch_up catch_up;
+    /* Of row expiry: the version of the table that its statements are written for. Schema changes
+     * do not wait for its writes. */
+    const struct table *expiring;
     uint64_t write_mark; /* txn_write_mark() before the client's statement */
-    bool gives_way;      /* schema changes do not wait for its writes */
     bool replans;        /* the attempt has ended only because its plan was outdated */
     bool unsnapped;      /* the statement at hand uses what is not the same there */
     tstamp as_of;        /* 0: none */

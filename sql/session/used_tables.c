@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "sql/bind/bind_access.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/partition.h"
@@ -224,6 +225,19 @@ bool session_has_only_read(const struct session *s)
            !txn_holds_locks(s->txn);
 }
 
+/* The statements of row expiry spell out the table's name and ttl, which a change may outdate. */
+static enum status give_way(struct session *s, struct err *err)
+{
+    const struct table *now = catalog_table_by_id(s->catalog, s->expiring->id);
+
+    txn_give_way_at_tables(s->txn);
+    if (now != NULL && now->version == s->expiring->version)
+        return ST_OK;
+    return err_set_for(err, REASON_EXPIRY_OUTDATED, ST_REJECT,
+                       SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "table \"%s\" has changed",
+                       s->expiring->name);
+}
+
 /* A table counts as used only after the wait for it, so that a change which went first is not a
  * conflict. */
 enum status session_use_tables(struct session *s, const struct prepared *p, bool *out_stale,
@@ -234,8 +248,8 @@ enum status session_use_tables(struct session *s, const struct prepared *p, bool
     enum status st = ST_OK;
 
     *out_stale = false;
-    if (s->gives_way)
-        txn_give_way_at_tables(s->txn);
+    if (s->expiring != NULL)
+        TRY(give_way(s, err));
     if (p->tables.n_locks > 0)
         TRY(txn_lock_tables(s->txn, locks, p->tables.n_locks, out_stale, err));
     if (s->has_altered && !*out_stale)
