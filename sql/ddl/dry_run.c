@@ -9,6 +9,7 @@
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/dry_run_hooks.h"
 #include "sql/ddl/violations.h"
+#include "sql/func/func_effects.h"
 #include "sql/limits.h"
 #include "txn/gateway/draft.h"
 
@@ -127,6 +128,8 @@ static enum status next_value(void *dry_run, int64_t oid, int64_t *out, struct e
 
     (void)oid, (void)err;
     *out = ++d->n_sequence_values;
+    if (*out == 1 && d->o.violations_max > 0)
+        dry_run_note(d, "nextval() gave 1, 2, 3 and so on here, and not the sequence's values.");
     return ST_OK;
 }
 
@@ -231,6 +234,7 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
 {
     struct catalog *with_temp = NULL;
     struct ddl_env own = *env;
+    bool were_forbidden = func_effects_forbid(true);
     size_t n_builds;
     tstamp ts;
     enum status st;
@@ -257,6 +261,7 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
     TRY(limit_memory(&d->mem, err));
     TRY(txn_answer(d->reader, err));
 out:
+    (void)func_effects_forbid(were_forbidden);
     catalog_unref(with_temp);
     return st;
 }

@@ -116,6 +116,16 @@ static void mark_index(struct violation_report *r, const struct index *ix)
         mark_column(r, &target_of(r)->columns[ix->where]);
 }
 
+/* The build of an index computes the expressions of all indexes, so any of them may have failed. */
+static void mark_computed(struct violation_report *r)
+{
+    const struct table *t = target_of(r);
+
+    for (size_t i = 0; i < t->n_columns; i++)
+        if (t->columns[i].computed_sql != NULL)
+            mark_column(r, &t->columns[i]);
+}
+
 static void find_inputs(struct violation_report *r)
 {
     const struct alter_table_stmt *s = r->pass->stmt;
@@ -255,6 +265,8 @@ void violation_of_error(struct violation_report *r, const struct datum *row,
         v.problem = problem;
     } else if (r->pass->index != NULL && source == VIOLATION_IN_RULES) {
         mark_index(r, r->pass->index);
+    } else if (r->pass->index != NULL && r->pass->stmt == NULL) {
+        mark_computed(r);
     } else if (source == VIOLATION_IN_RULES || r->pass->stmt == NULL) {
         mark_all(r, r->deciding);
     }

@@ -5,6 +5,7 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "base/reason.h"
+#include "base/text.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_entry_sorter.h"
 #include "sql/ddl/violation_report.h"
@@ -283,9 +284,12 @@ out:
 /* Returns whether a row's values have caused the error, and not the search or the definition. */
 static bool is_row_error(enum status st, const struct err *why)
 {
-    return st == ST_REJECT &&
-           (why->sqlstate[0] == 'P' || why->reason == REASON_INDEX_ROW_TOO_LARGE ||
-            (why->sqlstate[0] == '2' && why->sqlstate[1] != '5'));
+    /* These tell of the transaction, resources, the node or a cancellation. */
+    static const char other_classes[] = "08 25 40 53 54 55 57 58 72 XX";
+
+    return st == ST_REJECT && (why->reason == REASON_INDEX_ROW_TOO_LARGE ||
+                               (!text_in_list(bytes_of(why->sqlstate, 2), other_classes) &&
+                                strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0));
 }
 
 /* Reports the first rule that a row breaks, or else each of its keys that is taken. Sets

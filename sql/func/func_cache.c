@@ -1,6 +1,7 @@
 /* The signatures of meridian.cache_*(). The session carries them out. */
 #include "sql/func/func_cache.h"
 
+#include "sql/func/func_effects.h"
 #include "sql/func/func_int.h"
 
 static enum status pass(const struct func_env *env, const struct func_cache_call *call,
@@ -9,6 +10,8 @@ static enum status pass(const struct func_env *env, const struct func_cache_call
     if (env->catalog == NULL || env->catalog->cache_call == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "the functions of the client cache can only be called in a session");
+    if (func_effects_check("use the client cache", err) != ST_OK)
+        return ST_REJECT;
     return env->catalog->cache_call(env->catalog->arg, call, mem, out, err);
 }
 

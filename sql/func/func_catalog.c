@@ -1,6 +1,7 @@
 /* What programs ask of the catalog by numbers: pg_get_indexdef and its like. The session knows the answers (func_catalog in func.h). */
 #include <math.h>
 
+#include "sql/func/func_effects.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_poly.h"
 #include "sql/func/func_rows.h"
@@ -564,12 +565,13 @@ static enum status set_config(FUNC_ARGS)
 {
     const char *name = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
     const char *value = arena_strndup(mem, (const char *)args[1].s.ptr, args[1].s.len);
-    enum status st = env->catalog == NULL
-                         ? err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                   "settings cannot be accessed here")
-                         : env->catalog->set(env->catalog->arg, name, value, args[2].b, err);
+    enum status st = env->catalog == NULL ? err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                                    "settings cannot be accessed here")
+                                          : func_effects_check("change a setting", err);
 
     (void)n;
+    if (st == ST_OK)
+        st = env->catalog->set(env->catalog->arg, name, value, args[2].b, err);
     return st == ST_OK ? func_put_text(args[1].s, out) : st;
 }
 

@@ -1,4 +1,5 @@
 /* pg_notify() and pg_listening_channels(). The session does the work. */
+#include "sql/func/func_effects.h"
 #include "sql/func/func_int.h"
 #include "sql/func/func_rows.h"
 
@@ -11,6 +12,8 @@ static enum status pg_notify(FUNC_ARGS)
     if (session == NULL || session->notify == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "pg_notify() can only be called in a session");
+    if (func_effects_check("send a notification", err) != ST_OK)
+        return ST_REJECT;
     st = session->notify(session->arg, args[0].null ? bytes_str("") : args[0].s,
                          args[1].null ? bytes_str("") : args[1].s, err);
     return st != ST_OK ? st : func_put_text(bytes_str(""), out);

@@ -2,6 +2,7 @@
 #include "sql/func/func_replication.h"
 
 #include "sql/func/func_changes.h"
+#include "sql/func/func_effects.h"
 #include "sql/func/func_int.h"
 
 static const struct func_columns created = {2, {"slot_name", "lsn"}, {TYPE_NAME, TYPE_LSN}};
@@ -11,6 +12,10 @@ static const struct func_columns published = {
 
 static enum status need_session(const struct func_env *env, const char *name, struct err *err)
 {
+    bool has_effect = strstr(name, "_slot") != NULL || strcmp(name, "pg_export_snapshot") == 0;
+
+    if (has_effect && func_effects_check("use a slot or export a snapshot", err) != ST_OK)
+        return ST_REJECT;
     return func_replication_of(env) != NULL
                ? ST_OK
                : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

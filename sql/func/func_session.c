@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/rng.h"
 #include "base/wait_state.h"
+#include "sql/func/func_effects.h"
 #include "sql/func/func_int.h"
 #include "sql/types/array.h"
 #include "sql/types/charset.h"
@@ -104,9 +105,9 @@ static enum status stop_session(const struct func_env *env, const struct func_st
                                 struct datum *out, struct err *err)
 {
     bool done = false;
-    enum status st = ST_OK;
+    enum status st = func_effects_check("stop a session", err);
 
-    if (env->catalog != NULL)
+    if (st == ST_OK && env->catalog != NULL)
         st = env->catalog->stop(env->catalog->arg, what, &done, err);
     *out = (struct datum){.type = TYPE_BOOL, .b = done};
     return st;
@@ -131,10 +132,10 @@ static enum status terminate_backend(FUNC_ARGS)
 
 static enum status reset_statements(FUNC_ARGS)
 {
-    enum status st = ST_OK;
+    enum status st = func_effects_check("reset statistics", err);
 
     FUNC_UNUSED;
-    if (env->catalog != NULL)
+    if (st == ST_OK && env->catalog != NULL)
         st = env->catalog->reset_statements(env->catalog->arg, n > 0 ? args[0].i : 0,
                                             n > 1 ? args[1].i : 0, n > 2 ? args[2].i : 0, err);
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
@@ -142,10 +143,11 @@ static enum status reset_statements(FUNC_ARGS)
 
 static enum status reset_usage(FUNC_ARGS)
 {
-    enum status st =
-        env->catalog == NULL ? ST_OK : env->catalog->reset_usage(env->catalog->arg, err);
+    enum status st = func_effects_check("reset statistics", err);
 
     FUNC_UNUSED;
+    if (st == ST_OK && env->catalog != NULL)
+        st = env->catalog->reset_usage(env->catalog->arg, err);
     return st == ST_OK ? func_put_text(bytes_str(""), out) : st;
 }
 
@@ -232,6 +234,8 @@ static enum status set_seed(FUNC_ARGS)
     if (env->rng == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "setseed() is not allowed here");
+    if (func_effects_check("set the seed", err) != ST_OK)
+        return ST_REJECT;
     rng_seed(env->rng, (uint64_t)(int64_t)(args[0].d * (ldexp(1, 52) - 1)));
     if (env->catalog != NULL && env->catalog->seeded != NULL)
         *env->catalog->seeded = true;
