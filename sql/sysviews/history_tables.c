@@ -14,7 +14,7 @@
     C(cache_wait_p99_us, INT8, MAX) C(stream_lag_p99_us, INT8, MAX) C(watch_lag_us, INT8, MAX)     \
     C(watch_catch_up_lag_us, INT8, MAX) C(slot_lag_us, INT8, MAX) C(running_s, INT8, SUM)          \
     C(admission_s, INT8, SUM) C(lock_s, INT8, SUM) C(remote_s, INT8, SUM) C(leader_s, INT8, SUM)   \
-    C(commit_s, INT8, SUM)
+    C(commit_s, INT8, SUM) C(round_trip_us, INT8, MAX)
 
 #define TABLET_LOAD(C)                                                                             \
     C(time, TIMESTAMPTZ, STEP) C(node, INT8, KEY) C(tablet_id, INT8, KEY)                          \

@@ -155,11 +155,12 @@ static void put_waits(struct facts *f, struct buf *out)
                   "<table><tr><th>Role<th>Application<th>Node<th>Statement<th>Wait"
                   "<th>Blocker<th class=n>Seconds</tr>\n");
     FACT_EACH (w, &worst)
-        html_put(out,
-                 "<tr><td>%s<td>%s<td>%s<td class=wide><code>%s</code><td>%s<td>%s<td class=n>%s\n",
-                 role_of(w), fact_text(w, "application_name"), fact_text(w, "node"),
-                 fact_text(w, "statement"), fact_text(w, "wait"), fact_text(w, "blocker_session"),
-                 fact_text(w, "seconds"));
+        html_put(
+            out,
+            "<tr><td>%s<td>%s<td>%s<td class=wide><code>%s</code><td>%s<td>%s %s<td class=n>%s\n",
+            role_of(w), fact_text(w, "application_name"), fact_text(w, "node"),
+            fact_text(w, "statement"), fact_text(w, "wait"), fact_text(w, "blocker_session"),
+            fact_text(w, "blocker_user"), fact_text(w, "seconds"));
     html_put(out, "</table>\n");
 }
 

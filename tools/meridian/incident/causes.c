@@ -1,11 +1,14 @@
 #include "tools/meridian/incident/causes.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/text.h"
 
 enum {
-    LOCK_WAIT_S = 3,     /* of one statement */
+    LOCK_WAIT_S = 3,     /* of one statement; or with shorter timeouts: */
+    LOCK_WAITS_S = 5,    /* of all, of which one has waited a second */
+    SLOW_LINK_MS = 30,   /* and GROWTH times the usual round trip */
     HEAVY_S = 5,         /* of running, and also: */
     HEAVY_PERCENT = 30,  /* of all running time */
     GROWTH = 5,          /* over the hour before */
@@ -72,6 +75,25 @@ static void find_ended_nodes(struct facts *f, struct causes *out)
     }
 }
 
+static int64_t paused_us(struct facts *f, const struct fact *event)
+{
+    return fact_is(event, "event", "node.paused")
+               ? SECONDS(strtoll(fact_field(event, "seconds", &f->mem), NULL, 10))
+               : 0;
+}
+
+static void find_paused_nodes(struct facts *f, struct causes *out)
+{
+    FACT_EACH (e, &f->events)
+        if (paused_us(f, e) > 0)
+            add(out, (struct cause){
+                         fact_number(e, "time"),
+                         arena_printf(&f->mem, "Node %s was paused", fact_text(e, "node")),
+                         arena_printf(&f->mem, "Its process did not run for about %s.",
+                                      format_duration((double)paused_us(f, e), &f->mem)),
+                         .action = "Check its host for swapping, CPU limits and migrations."});
+}
+
 static bool is_outage(const struct fact *problem)
 {
     return fact_is(problem, "alert", "MeridianNodeDown");
@@ -95,14 +117,19 @@ static size_t count_outages(const struct facts *f, const struct fact *outage, co
 }
 
 /* Whether the node was not running when the outage began. */
-static bool had_ended(const struct facts *f, const struct fact *outage)
+static bool had_ended(struct facts *f, const struct fact *outage)
 {
     int64_t since_us = fact_number(outage, "since");
 
-    FACT_EACH (e, &f->events)
-        if (ends_run(e) && facts_agree(e, outage, "node") && fact_number(e, "time") <= since_us &&
-            restart_after(f, e) >= since_us - SECONDS(DETECTION_S))
+    FACT_EACH (e, &f->events) {
+        int64_t time_us = fact_number(e, "time");
+
+        if ((ends_run(e) || paused_us(f, e) > 0) && facts_agree(e, outage, "node") &&
+            time_us <= since_us &&
+            (ends_run(e) ? restart_after(f, e) : time_us + paused_us(f, e)) >=
+                since_us - SECONDS(DETECTION_S))
             return true;
+    }
     return false;
 }
 
@@ -188,11 +215,55 @@ static void find_in_problems(struct facts *f, struct causes *out)
     }
 }
 
+/* The network */
+
+/* Returns the node's mean round trip in the hour before, or -1. */
+static int64_t usual_round_trip(const struct facts *f, const struct fact *of)
+{
+    int64_t sum_us = 0, n = 0;
+
+    FACT_EACH (s, &f->before.samples) {
+        if (fact_number(s, "round_trip_us") >= 0 && facts_agree(s, of, "node")) {
+            sum_us += fact_number(s, "round_trip_us");
+            n++;
+        }
+    }
+    return n > 0 ? sum_us / n : -1;
+}
+
+static void find_slow_links(struct facts *f, struct causes *out)
+{
+    FACT_EACH (s, &f->samples) {
+        int64_t us = fact_number(s, "round_trip_us"), usual_us;
+
+        if (us < SLOW_LINK_MS * INT64_C(1000))
+            continue;
+        usual_us = usual_round_trip(f, s);
+        if (usual_us < 0 || us < GROWTH * usual_us)
+            continue;
+        add(out, (struct cause){
+                     fact_number(s, "time") - fact_number(s, "interval_us"),
+                     "The network between the nodes was slow",
+                     arena_printf(&f->mem, "A round trip from node %s took %s, and %s before.",
+                                  fact_text(s, "node"), format_duration((double)us, &f->mem),
+                                  format_duration((double)usual_us, &f->mem)),
+                     .action = "Compare round_trip_us in SHOW NODES on several nodes."});
+        return;
+    }
+}
+
 /* Locks */
 
 static bool has_blocker(const struct fact *wait)
 {
     return !fact_is(wait, "blocker_session", "") || !fact_is(wait, "table_name", "");
+}
+
+/* Session numbers start again when a node does. */
+static bool is_same_lock(const struct fact *a, const struct fact *b)
+{
+    return facts_agree(a, b, "blocker_session") && facts_agree(a, b, "blocker_user") &&
+           facts_agree(a, b, "table_name");
 }
 
 static void judge_blocker(struct facts *f, const struct fact *first, struct causes *out)
@@ -202,7 +273,7 @@ static void judge_blocker(struct facts *f, const struct fact *first, struct caus
     int64_t seconds = 0, longest_us = 0;
 
     FACT_EACH (w, &f->waits) {
-        if (!has_blocker(w) || !facts_agree(w, first, "blocker_session"))
+        if (!has_blocker(w) || !is_same_lock(w, first))
             continue;
         if (w < first)
             return;
@@ -210,7 +281,7 @@ static void judge_blocker(struct facts *f, const struct fact *first, struct caus
         if (fact_number(w, "longest_us") > longest_us)
             longest_us = fact_number(w, "longest_us");
     }
-    if (longest_us < SECONDS(LOCK_WAIT_S))
+    if (longest_us < SECONDS(seconds >= LOCK_WAITS_S ? 1 : LOCK_WAIT_S))
         return;
     if (!fact_is(first, "blocker_session", ""))
         holder =
@@ -277,15 +348,16 @@ static void judge_work(struct facts *f, const struct fact *w, int64_t all_s, str
     if (seconds < HEAVY_S || seconds * 100 < all_s * HEAVY_PERCENT ||
         (double)seconds * (double)before_us < GROWTH * (double)before_s * (double)during_us)
         return;
-    add(out, (struct cause){
-                 fact_number(w, "first_time"),
-                 arena_printf(&f->mem, "A %s statement of role \"%s\" took most of the time",
-                              is_new ? "new, heavy" : "heavy", fact_text(w, "user_name")),
-                 arena_printf(&f->mem,
-                              "It ran for %" PRId64 " s of the %" PRId64 " s of all statements.%s",
-                              seconds, all_s, is_new ? " It had not run in the hour before." : ""),
-                 fact_text(w, "statement"),
-                 .action = "Read its plan with EXPLAIN, or give its role a quota."});
+    add(out,
+        (struct cause){
+            fact_number(w, "first_time"),
+            arena_printf(&f->mem, "A %s statement of role \"%s\" took most of the time",
+                         is_new ? "new, heavy" : "heavy", fact_text(w, "user_name")),
+            arena_printf(&f->mem,
+                         "It computed for %" PRId64 " s, and all statements for %" PRId64 " s.%s",
+                         seconds, all_s, is_new ? " It had not run in the hour before." : ""),
+            fact_text(w, "statement"),
+            .action = "Read its plan with EXPLAIN, or give its role a quota."});
 }
 
 static void find_in_waits(struct facts *f, struct causes *out)
@@ -349,10 +421,11 @@ static const char *harm_after(struct facts *f, int64_t time_us)
 
 /* Returns the first successful change of the object that was recorded after the event, or NULL. */
 static const struct fact *statement_behind(const struct facts *f, const char *object,
-                                           int64_t time_us)
+                                           int64_t time_us, bool is_drop)
 {
     FACT_EACH (s, &f->statements)
         if (statement_is_change(fact_text(s, "statement")) &&
+            !(is_drop && strncasecmp(fact_text(s, "statement"), "create", strlen("create")) == 0) &&
             fact_number(s, "last_time") >= time_us &&
             fact_number(s, "calls") > fact_number(s, "errors") &&
             strcasestr(fact_text(s, "statement"), object) != NULL)
@@ -360,17 +433,32 @@ static const struct fact *statement_behind(const struct facts *f, const char *ob
     return NULL;
 }
 
+/* Roles and their settings concern few clients, so any other cause explains the harm better. */
+static bool has_better_cause(struct facts *f, const struct fact *e, const struct causes *found)
+{
+    int64_t time_us = fact_number(e, "time");
+
+    if (!text_in_list(bytes_str(fact_field(e, "kind", &f->mem)), "role setting"))
+        return false;
+    for (size_t i = 0; i < found->n; i++)
+        if (found->items[i].time_us >= time_us &&
+            found->items[i].time_us <= time_us + SECONDS(AFTER_CHANGE_S))
+            return true;
+    return false;
+}
+
 /* Returns whether the change is a cause. */
 static bool judge_change(struct facts *f, const struct fact *e, struct causes *out)
 {
     int64_t time_us = fact_number(e, "time");
     const char *object = fact_field(e, "object", &f->mem), *harm = harm_after(f, time_us);
-    const struct fact *s = statement_behind(f, object, time_us);
+    const struct fact *s = statement_behind(f, object, time_us,
+                                            same_text(fact_field(e, "change", &f->mem), "dropped"));
 
     if (harm == NULL && s != NULL && fact_number(s, "worst_p99_us") >= SECONDS(SLOW_CHANGE_S))
         harm = arena_printf(&f->mem, "It took %s.",
                             format_duration((double)fact_number(s, "worst_p99_us"), &f->mem));
-    if (harm == NULL)
+    if (harm == NULL || has_better_cause(f, e, out))
         return false;
     add(out, (struct cause){time_us,
                             arena_printf(&f->mem, "A schema change %s %s \"%s\"",
@@ -415,7 +503,9 @@ static int earliest_first(const void *a, const void *b)
 void causes_find(struct facts *f, struct causes *out)
 {
     find_ended_nodes(f, out);
+    find_paused_nodes(f, out);
     find_in_problems(f, out);
+    find_slow_links(f, out);
     find_in_waits(f, out);
     find_in_changes(f, out);
     if (out->n > 0)

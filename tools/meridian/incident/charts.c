@@ -22,6 +22,7 @@ static const struct chart {
     {"Sessions running", PER_SECOND, {"running_s"}},
     {"Sessions waiting", PER_SECOND, {"admission_s", "lock_s", "remote_s", "leader_s", "commit_s"}},
     {"Log sync, p99", MICROSECONDS, {"log_sync_p99_us"}},
+    {"Round trip to the farthest node", MICROSECONDS, {"round_trip_us"}},
     {"Clock bound", MICROSECONDS, {"clock_bound_us"}},
     {"CPU time per second", PER_SECOND, {"cpu_us"}},
 };

@@ -12,15 +12,33 @@ const char *incident_time(struct facts *f, int64_t us)
     return format_time(us, is_one_day ? "%T" : "%b %d %T", &f->mem);
 }
 
+/* Counts the node's events that are like this one, among those from `first` up to it. */
+static size_t count_alike(const struct fact *first, const struct fact *event,
+                          const struct fact *of_node)
+{
+    size_t n = 0;
+
+    for (const struct fact *e = first; e < event; e++)
+        n += facts_agree(e, of_node, "node") && facts_agree(e, event, "fields");
+    return n;
+}
+
+/* Every node reports each such change. A second change of one object looks like the first, so an
+ * event is an echo only if another node is ahead in reporting them. */
 bool incident_event_is_echo(const struct facts *f, const struct fact *event)
 {
     int64_t since_us = fact_number(event, "time") - SECONDS(ECHO_S);
+    const struct fact *first = event;
+    size_t n_own;
 
     if (!text_in_list(bytes_str(fact_text(event, "event")),
                       "schema.changed version.changed cluster.mode_changed"))
         return false;
-    for (const struct fact *e = event; e > f->events.rows && fact_number(--e, "time") > since_us;)
-        if (facts_agree(e, event, "fields") && !facts_agree(e, event, "node"))
+    while (first > f->events.rows && fact_number(first - 1, "time") > since_us)
+        first--;
+    n_own = count_alike(first, event, event);
+    for (const struct fact *e = first; e < event; e++)
+        if (facts_agree(e, event, "fields") && count_alike(first, event, e) > n_own)
             return true;
     return false;
 }
@@ -72,6 +90,8 @@ static bool begin_row(size_t *io_n_rows, const char *header, struct buf *out)
 
 static bool is_change(const struct fact *event)
 {
+    if (strstr(fact_text(event, "fields"), "kind=\"delete range\"") != NULL) /* it runs by itself */
+        return false;
     return text_in_list(bytes_str(fact_text(event, "event")),
                         "schema.changed node.started node.stop node.crashed node.decommissioned "
                         "config.reloaded config.restart_needed version.changed job.taken "

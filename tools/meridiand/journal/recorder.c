@@ -15,6 +15,7 @@
 
 enum { US_PER_S = NS_PER_S / NS_PER_US, SPARE_BYTES_MIN = 16 << 20, PROBLEMS_MAX = 200 };
 enum { OUTAGE_MIN_S = 3 }; /* a node that has just started needs a moment for its links */
+enum { PAUSE_MIN_S = 3 };  /* by which a round must be late */
 enum { SEVERITY, ALERT, NODE, SINCE, SUMMARY, ACTION }; /* the columns of meridian.problems */
 enum { EVENT_NAME = 3 };                                /* a column of events */
 
@@ -34,6 +35,7 @@ struct recorder {
 
     /* Owner: the sampler. */
     uint64_t n_seconds;
+    int64_t slept_mono;      /* when the last round ended; 0 before the first */
     struct catalog *catalog; /* a reference, or NULL */
     struct busy_sessions samples;
     struct arena samples_mem;
@@ -226,11 +228,26 @@ static void record_statements(struct recorder *r)
     text_rows_fini(&rows);
 }
 
+/* A frozen process can only notice afterwards that it has not run. */
+static void record_pause(struct recorder *r)
+{
+    int64_t slept_us = (mono_now() - r->slept_mono) / NS_PER_US;
+    struct buf fields = {0};
+
+    if (r->slept_mono == 0 || slept_us < (1 + PAUSE_MIN_S) * (int64_t)US_PER_S)
+        return;
+    log_add_fields(&fields, "seconds=%d", (int)(slept_us / US_PER_S));
+    timeline_add(r->timeline, &(struct timeline_event){LOG_WARN, "node.paused", buf_bytes(&fields),
+                                                       wall_clock_us() - slept_us, TT_VOID});
+    buf_fini(&fields);
+}
+
 static int64_t sample_round(void *arg)
 {
     int64_t next_mono = mono_now() + NS_PER_S, pause_ns;
     struct recorder *r = arg;
 
+    record_pause(r);
     follow_catalog(r);
     follow_outages(r);
     sample_sessions(r);
@@ -241,7 +258,8 @@ static int64_t sample_round(void *arg)
     if (r->n_seconds % RECORDER_STATEMENTS_S == 0)
         record_statements(r);
     timeline_flush(r->timeline, r->journal);
-    pause_ns = next_mono - mono_now();
+    r->slept_mono = mono_now();
+    pause_ns = next_mono - r->slept_mono;
     return pause_ns > NS_PER_MS ? pause_ns : NS_PER_MS;
 }
 

@@ -134,7 +134,7 @@ static void end_minute_locked(struct timeline *t)
 
         if (c->n <= TIMELINE_REPEATS_MAX)
             continue;
-        (void)snprintf(fields, sizeof fields, "event=%s count=%" PRId64, c->name,
+        (void)snprintf(fields, sizeof fields, "event=%.*s count=%" PRId64, NAME_SIZE, c->name,
                        c->n - TIMELINE_REPEATS_MAX); /* it fits */
         queue_locked(t, &(struct timeline_event){LOG_INFO, "history.events_omitted",
                                                  .fields = bytes_str(fields)});

@@ -36,7 +36,8 @@ enum series {
     WATCH_CATCH_UP_LAG_US,
     SLOT_LAG_US,
     WAITS_S, /* a count for each enum wait_kind */
-    N_SERIES = WAITS_S + WAIT_KINDS
+    ROUND_TRIP_US = WAITS_S + WAIT_KINDS,
+    N_SERIES
 };
 
 enum { SYNC_MEAN_SAMPLES = 3 };
@@ -185,6 +186,7 @@ void history_add(struct history *h, int64_t time_us, const struct readings *r,
     s.values[CLOCK_BOUND_US] = bound_ns < 0 ? -1 : bound_ns / NS_PER_US;
     s.values[SESSIONS] = metrics_value(h->metrics, "meridian_pg_sessions");
     memcpy(&s.values[WAITS_S], waits, WAIT_KINDS * sizeof *waits);
+    s.values[ROUND_TRIP_US] = r->round_trip_ns < 0 ? -1 : r->round_trip_ns / NS_PER_US;
     s.values[RESIDENT_BYTES] = r->resident_bytes;
     s.values[DISK_FREE_BYTES] = r->disk_free;
     s.values[DISK_SIZE_BYTES] = r->disk_size;

@@ -10,7 +10,7 @@
 #include "tools/meridiand/quorum_watch.h"
 #include "txn/admin/traffic.h"
 
-enum { LOCKS_EXAMINED_MAX = 10000 };
+enum { LOCKS_EXAMINED_MAX = 10000, ROUND_TRIPS = 5 };
 
 struct rates_list {
     ARRAY_OF(struct tablet_rates)
@@ -110,6 +110,22 @@ static int64_t count_unreachable(const struct cluster_info *info)
     return unreachable;
 }
 
+/* It takes the fastest of a link's last round trips, because a busy node delays single ones. */
+static int64_t farthest_round_trip_ns(const struct cluster_info *info)
+{
+    node_id nodes[STORE_NODES_MAX];
+    size_t n = store_node_ids(info->store, nodes);
+    int64_t farthest = -1;
+
+    for (size_t i = 0; i < n; i++) {
+        bool is_linked = nodes[i] != info->options->node && rpc_peer_up(info->rpc, nodes[i]);
+        int64_t ns = is_linked ? rpc_peer_rtt_quantile(info->rpc, nodes[i], ROUND_TRIPS, 0) : -1;
+
+        farthest = ns > farthest ? ns : farthest;
+    }
+    return farthest;
+}
+
 /* The second number of statm is the resident size in pages. */
 static int64_t resident_bytes(void)
 {
@@ -130,6 +146,7 @@ void readings_take(const struct cluster_info *info, struct arena *mem, struct re
     struct statvfs disk;
 
     *out = (struct readings){.unreachable_nodes = count_unreachable(info),
+                             .round_trip_ns = farthest_round_trip_ns(info),
                              .resident_bytes = resident_bytes()};
     read_tablets(info, mem, out);
     read_lock_waits(info, mem, out);

@@ -20,6 +20,7 @@ struct readings {
     int64_t replicas, leaderless;      /* on this node */
     int64_t leaders, under_replicated; /* of the tablets that this node leads */
     int64_t unreachable_nodes;
+    int64_t round_trip_ns;        /* to the farthest node that answers; -1 if none does */
     int64_t disk_free, disk_size; /* bytes; 0 if unknown */
     int64_t cpu_ns, resident_bytes;
 
