@@ -145,7 +145,7 @@ set_tests_properties(tcl.jobs tcl.residency tcl.meridian tcl.clients tcl.large
   PROPERTIES COST 100) # the longest begin first
 # Debian has no MySQL, so this test counts as skipped without one.
 set_tests_properties(tcl.import_follow_mysql PROPERTIES SKIP_RETURN_CODE 77)
-set_tests_properties(tcl.stopped_consumers PROPERTIES TIMEOUT 1800 COST 100)
+set_tests_properties(tcl.stopped_consumers tcl.incident PROPERTIES TIMEOUT 1800 COST 100)
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
 foreach(file ${test_dirs})

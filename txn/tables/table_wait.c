@@ -1,6 +1,8 @@
 /* Waits for table locks: how they end, and how deadlock detection and people see them. */
 #include "base/check.h"
 #include "base/mutant.h"
+#include "base/time_account.h"
+#include "base/wait_state.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/probe.h"
 #include "txn/space_int.h"
@@ -143,10 +145,14 @@ enum status table_wait_sleep(struct table_wait *w, int64_t until_mono, struct er
     }
     if (is_blocked)
         until_mono = earlier(next_look(w, until_mono), w->probe_mono);
+    wait_state_set(is_blocked ? WAIT_LOCK : WAIT_REMOTE);
     if (until_mono > now)
         space_sleep(s, &w->waker, until_mono - now);
-    if (is_blocked && s->o.hand == NULL)
+    wait_state_set(WAIT_RUNNING);
+    if (is_blocked && s->o.hand == NULL) {
+        time_account_add(TIME_LOCK, space_mono(s) - now);
         trace_add_wait(SPAN_LOCK_WAIT, now, holder);
+    }
     return ST_OK;
 }
 

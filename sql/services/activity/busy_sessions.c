@@ -13,7 +13,10 @@ static const char *without_constants(const char *statement, struct arena *mem)
     struct buf text = {0};
 
     fingerprint_normalize(bytes_str(statement), STATEMENT_SHOWN_MAX, &text);
-    return text.len > 0 ? buf_finish(&text, mem) : "";
+    /* Statement statistics have no final semicolon, and the two are matched by their texts. */
+    while (text.len > 0 && (text.ptr[text.len - 1] == ';' || text.ptr[text.len - 1] == ' '))
+        text.len--;
+    return buf_finish(&text, mem);
 }
 
 static struct busy_session describe(struct activity *a, enum wait_kind wait, struct arena *mem)

@@ -149,6 +149,11 @@ static bool ran_during(const struct facts *f, const struct fact *outage)
             fact_number(p, "since") <= fact_number(outage, "last_time") + SECONDS(1) &&
             fact_number(outage, "since") <= fact_number(p, "last_time") + SECONDS(1))
             return true;
+    FACT_EACH (s, &f->samples) /* it may not have noticed a link that fails in one direction */
+        if (facts_agree(s, outage, "node") &&
+            fact_number(s, "time") > fact_number(outage, "since") &&
+            fact_number(s, "time") < fact_number(outage, "last_time"))
+            return true;
     return false;
 }
 
@@ -161,17 +166,17 @@ static void judge_outage(struct facts *f, const struct fact *p, struct causes *o
     if (had_ended(f, p) ||
         (kept_running && count_outages(f, p, "node", node) < count_outages(f, p, "node", reporter)))
         return;
-    add(out, (struct cause){
-                 fact_number(p, "since"),
-                 arena_printf(&f->mem,
-                              kept_running ? "Node %s was cut off by a network partition"
-                                           : "Node %s did not answer",
-                              node),
-                 arena_printf(&f->mem, "Node %s could not reach it %s. %s", reporter, span_of(f, p),
-                              kept_running ? "It kept running, and could not reach other nodes."
-                                           : "Its own history does not tell why."),
-                 .action = kept_running ? "Check the network and the firewalls between the nodes."
-                                        : fact_text(p, "action")});
+    add(out,
+        (struct cause){
+            fact_number(p, "since"),
+            arena_printf(&f->mem,
+                         kept_running ? "Node %s was cut off by a network partition"
+                                      : "Node %s did not answer",
+                         node),
+            arena_printf(&f->mem, "Node %s could not reach it %s. %s", reporter, span_of(f, p),
+                         kept_running ? "It kept running." : "Its own history does not tell why."),
+            .action = kept_running ? "Check the network and the firewalls between the nodes."
+                                   : fact_text(p, "action")});
 }
 
 /* Problems that are causes themselves */

@@ -89,7 +89,9 @@ static int load(const struct where *where, struct facts *f)
         rc = EXIT_NO_NODE;
     } else if (!facts_load(f, conn)) {
         (void)fprintf(stderr, "meridian debug: cannot read the history: %s\n",
-                      mrd_error(conn)->message);
+                      strcmp(mrd_error(conn)->sqlstate, SQLSTATE_SYNTAX_ERROR) == 0
+                          ? "the node's release keeps none; ask an upgraded node"
+                          : mrd_error(conn)->message);
         rc = EXIT_FAILURE;
     }
     for (size_t i = 0; i < f->n_warnings; i++)
