@@ -228,7 +228,8 @@ static bool sleep_until(struct txn_space *s, int64_t end_mono, bool doze)
         }
         (void)pthread_cond_timedwait(&s->wake, &s->mu, &until); /* the clock tells */
     }
-    s->alarm_mono = 0; /* who is kicked too early sets it again */
+    if (s->alarm_mono <= mono_now()) /* a later one outlasts the tick */
+        s->alarm_mono = 0;           /* who is kicked too early sets it again */
     pthread_mutex_unlock(&s->mu);
     return rings;
 }
