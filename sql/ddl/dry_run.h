@@ -126,5 +126,7 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
 enum status dry_run_catalog(struct dry_run *d, struct catalog **out, struct err *err) MRD_CHECKED;
 /* Returns the estimate of the statements' whole duration. */
 int64_t dry_run_total_ns(const struct dry_run *d);
+/* Adds a sentence to the results, unless it is there. */
+void dry_run_note(struct dry_run *d, const char *text);
 
 #endif

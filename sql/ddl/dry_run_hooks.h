@@ -21,8 +21,6 @@ void dry_run_end_change(const struct ddl_env *env, size_t start, bool has_failed
 /* Returns whether the dry run has given out the id. A dropped table may have had it before, so its
  * keys must not be read. */
 bool dry_run_has_created(const struct dry_run *d, uint32_t id);
-/* Adds a sentence to the results, unless it is there. */
-void dry_run_note(struct dry_run *d, const char *text);
 
 /* These stand for txn_exclude_tables() and txn_has_table_lock(). */
 void dry_run_lock(const struct change *c, const struct table_lock *locks, size_t n,

@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/catalog/compatible.h"
+#include "sql/catalog/names.h"
 #include "sql/ddl/dry_run.h"
 #include "sql/parse/ast_explain.h"
 #include "sql/plan/json_writer.h"
@@ -287,6 +289,33 @@ static void send_json(struct explained_change *x)
 
 /* The dry run */
 
+/* Writers that need not wait may still be aborted, which a reviewer wants to know. */
+static enum status note_aborts(struct dry_run *d, struct err *err)
+{
+    const struct object *first = NULL;
+    struct catalog *after = NULL;
+    size_t n = 0;
+    enum status st;
+
+    TRY(dry_run_catalog(d, &after, err));
+    for (size_t i = 0; i < d->catalog->n_objects; i++) {
+        const struct object *was = &d->catalog->objects[i];
+        const struct object *is = catalog_object_by_id(after, was->id);
+
+        if (was->table != NULL && (is == NULL || !object_is_unchanged(was, is)) && n++ == 0)
+            first = was;
+    }
+    if (first != NULL)
+        dry_run_note(d, arena_printf(&d->mem,
+                                     "Open transactions above READ COMMITTED that have used %s%s "
+                                     "may fail with 40001.",
+                                     names_show_full(d->catalog, first, &d->mem),
+                                     n > 1 ? " or another changed table" : ""));
+out:
+    catalog_unref(after);
+    return st;
+}
+
 static void audit_reads(const struct session *s, const struct dry_run *d)
 {
     for (size_t i = 0; i < d->searched.n; i++)
@@ -317,6 +346,8 @@ enum status explain_change(struct session *s, const struct explain_stmt *how, bo
     TRY(session_check_role_values(s, how->stmt, err));
     TRY(how->stmt->kind == STMT_CREATE_SCHEMA ? session_dry_run_schema(s, how->stmt, &dry, err)
                                               : session_dry_run(s, how->stmt, &dry, err));
+    if (dry.changes && !writers_wait(&dry))
+        TRY(note_aborts(&dry, err));
     if (as_json)
         send_json(&x);
     else
