@@ -116,7 +116,7 @@ static size_t count_outages(const struct facts *f, const struct fact *outage, co
     return n;
 }
 
-/* Whether the node was not running when the outage began. */
+/* Whether the node was not running when the outage or problem began. */
 static bool had_ended(struct facts *f, const struct fact *outage)
 {
     int64_t since_us = fact_number(outage, "since");
@@ -210,7 +210,7 @@ static void find_in_problems(struct facts *f, struct causes *out)
             continue;
         if (is_outage(p))
             judge_outage(f, p, out);
-        else
+        else if (!fact_is(p, "alert", "MeridianClockUnbounded") || !had_ended(f, p))
             add(out,
                 (struct cause){fact_number(p, "since"),
                                arena_printf(&f->mem, "Node %s %s", fact_text(p, "node"), title),

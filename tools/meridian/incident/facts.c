@@ -71,7 +71,7 @@ static bool load(struct facts *f, struct mrd_conn *conn, const char *name, int64
     return true;
 }
 
-/* A crash is dated at the node's last record, which may be just before the range. */
+/* A crash or a pause is dated at the node's last record, which may be just before the range. */
 static bool load_events(struct facts *f, struct mrd_conn *conn)
 {
     int64_t from_us = f->from_us > SECONDS(CRASH_LEAD_S) ? f->from_us - SECONDS(CRASH_LEAD_S) : 0;
@@ -80,7 +80,8 @@ static bool load_events(struct facts *f, struct mrd_conn *conn)
     if (!load(f, conn, "events", from_us, f->to_us, &f->events))
         return false;
     FACT_EACH (e, &f->events)
-        if (fact_number(e, "time") > f->from_us || fact_is(e, "event", "node.crashed"))
+        if (fact_number(e, "time") > f->from_us || fact_is(e, "event", "node.crashed") ||
+            fact_is(e, "event", "node.paused"))
             f->events.rows[n++] = *e;
     f->events.n = n;
     return true;

@@ -49,7 +49,7 @@ const CHARTS = [
 export const metricsPage = {
   id: 'metrics',
   title: 'Metrics',
-  subtitle: 'Sampled every five seconds; times are UTC',
+  subtitle: 'Sampled every five seconds; a longer step shows its worst latency; times are UTC',
   timed: true,
   create: () => CHARTS.map(chartPanel),
 };
