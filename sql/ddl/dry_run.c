@@ -234,11 +234,12 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
 {
     struct catalog *with_temp = NULL;
     struct ddl_env own = *env;
-    bool were_forbidden = func_effects_forbid(true);
+    bool were_forbidden = thread_forbids_effects;
     size_t n_builds;
     tstamp ts;
     enum status st;
 
+    thread_forbids_effects = true;
     d->in_block = host.in_block;
     if (host.txn != NULL) /* the session may have begun it again since the last statement */
         d->reader = host.txn;
@@ -261,7 +262,7 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
     TRY(limit_memory(&d->mem, err));
     TRY(txn_answer(d->reader, err));
 out:
-    (void)func_effects_forbid(were_forbidden);
+    thread_forbids_effects = were_forbidden;
     catalog_unref(with_temp);
     return st;
 }

@@ -11,8 +11,9 @@
 
 #include "base/status.h"
 
-/* Returns the previous state, which the caller restores. */
-bool func_effects_forbid(bool forbids);
+/* Whoever sets it restores its previous value. */
+extern _Thread_local bool thread_forbids_effects;
+
 /* Returns 25006 while effects are forbidden. `what` completes "cannot ... in EXPLAIN". */
 enum status func_effects_check(const char *what, struct err *err) MRD_CHECKED;
 

@@ -257,13 +257,11 @@ struct session {
     struct catalog *
         snapped; /* REPEATABLE READ: that of its snapshot, if there is a newer one; a reference, or NULL */
     struct catch_up catch_up;
-    /* Of row expiry: the version of the table that its statements are written for. Schema changes
-     * do not wait for its writes. */
-    const struct table *expiring;
-    uint64_t write_mark; /* txn_write_mark() before the client's statement */
-    bool replans;        /* the attempt has ended only because its plan was outdated */
-    bool unsnapped;      /* the statement at hand uses what is not the same there */
-    tstamp as_of;        /* 0: none */
+    const struct table *expiring; /* the version that row expiry wrote its statements for */
+    uint64_t write_mark;          /* txn_write_mark() before the client's statement */
+    bool replans;                 /* the attempt has ended only because its plan was outdated */
+    bool unsnapped;               /* the statement at hand uses what is not the same there */
+    tstamp as_of;                 /* 0: none */
     int64_t txn_mono_ns;
     bool has_early_time;      /* env.txn_us was set before the transaction that it is meant for */
     bool clock_read;          /* env.clock_read, since the last ReadyForQuery */

@@ -225,7 +225,8 @@ bool session_has_only_read(const struct session *s)
            !txn_holds_locks(s->txn);
 }
 
-/* The statements of row expiry spell out the table's name and ttl, which a change may outdate. */
+/* The statements of row expiry spell out the table's name and ttl, which a change may outdate.
+ * A change does not wait for them, because a trigger may take minutes. */
 static enum status give_way(struct session *s, struct err *err)
 {
     const struct table *now = catalog_table_by_id(s->catalog, s->expiring->id);

@@ -15,7 +15,6 @@
 #include "txn/rpc/batch_reply.h"
 #include "txn/rpc/leader_times.h"
 #include "txn/rpc/notice.h"
-#include "txn/rpc/op_call.h"
 #include "txn/rpc/route_fetch.h"
 #include "txn/rpc/wire_int.h"
 #include "txn/space_int.h"
@@ -197,8 +196,7 @@ static bool may_wait(struct served *x)
     if (is_set(x->v, &x->v->stopping) || left <= 0 ||
         (x->batch != NULL && batch_reply_is_urgent(x->batch)))
         return false;
-    /* The tick is precise enough for a wait of the usual length, which no timeout has shortened. */
-    if (left < (int64_t)(OP_WAIT_MS - SPACE_TICK_MS / 10) * NS_PER_MS)
+    if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS * 19 / 10) /* a timeout has shortened the wait */
         space_alarm(x->v->s, until);
     return true;
 }
