@@ -21,6 +21,20 @@ void statement_counts_merge(struct statement_counts *into, const struct statemen
         into->buckets[i] += from->buckets[i];
 }
 
+void statement_counts_subtract(struct statement_counts *c, const struct statement_counts *earlier)
+{
+    c->calls -= earlier->calls;
+    c->rows -= earlier->rows;
+    c->errors -= earlier->errors;
+    c->retries -= earlier->retries;
+    c->total_ns -= earlier->total_ns;
+    c->square_ns -= earlier->square_ns;
+    for (int i = 0; i < TIME_KINDS; i++)
+        c->split_ns[i] -= earlier->split_ns[i];
+    for (int i = 0; i < STATEMENT_BUCKETS; i++)
+        c->buckets[i] -= earlier->buckets[i];
+}
+
 static double bucket_start_ns(int bucket)
 {
     return ldexp(bucket < 2 ? bucket : ldexp(2 + bucket % 2, bucket / 2 - 1),

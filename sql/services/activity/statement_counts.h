@@ -38,6 +38,8 @@ static inline void statement_counts_call(struct statement_counts *c, int64_t ns)
 }
 
 void statement_counts_merge(struct statement_counts *into, const struct statement_counts *from);
+/* Removes an earlier state of the same counts. The extremes stay, and only bound the quantiles. */
+void statement_counts_subtract(struct statement_counts *c, const struct statement_counts *earlier);
 /* Estimates quantile q (0 to 1) of the durations, in nanoseconds. */
 double statement_counts_quantile(const struct statement_counts *c, double q);
 double statement_counts_stddev(const struct statement_counts *c);

@@ -6,14 +6,22 @@
 #include "base/check.h"
 #include "sql/parse/fingerprint.h"
 
-enum { SHARDS = 16, SHARD_CHAINS = 256, SHARD_ENTRIES = STATEMENT_ENTRIES_MAX / SHARDS };
+enum {
+    SHARDS = 16,
+    SHARD_CHAINS = 256,
+    SHARD_ENTRIES = STATEMENT_ENTRIES_MAX / SHARDS,
+    SHARD_OWNERS = 64 /* roles and databases in removed_gains */
+};
+
+static const char OTHER_TEXT[] = "<other>";
 
 /* Guarded by its shard's mu. */
 struct statement_entry {
     struct statement_entry *next;
-    struct statement_row row; /* its text follows the entry */
-    int64_t usage;            /* calls, halved now and then so that old statements can be evicted */
-    unsigned n_pins;          /* slots that point to it */
+    struct statement_row row;      /* its text follows the entry */
+    struct statement_counts taken; /* the row's counts when its gain was last taken */
+    int64_t usage;   /* calls, halved now and then so that old statements can be evicted */
+    unsigned n_pins; /* slots that point to it */
 };
 
 struct shard {
@@ -21,6 +29,7 @@ struct shard {
     struct statement_entry *chains[SHARD_CHAINS];
     size_t n_entries, n_evictions;
     struct statement_counts evicted;
+    struct statement_rows removed_gains; /* not taken yet */
 };
 
 struct statement_stats {
@@ -47,8 +56,10 @@ void statement_stats_free(struct statement_stats *all)
         return;
     ASSERT(all->recorders == NULL);
     statement_stats_reset(all, (struct statement_key){0});
-    for (size_t i = 0; i < SHARDS; i++)
+    for (size_t i = 0; i < SHARDS; i++) {
+        ARRAY_FINI(&all->shards[i].removed_gains);
         pthread_mutex_destroy(&all->shards[i].mu);
+    }
     pthread_mutex_destroy(&all->mu);
     free(all);
 }
@@ -56,6 +67,32 @@ void statement_stats_free(struct statement_stats *all)
 const struct activity_peers *statement_stats_peers(const struct statement_stats *all)
 {
     return all->peers;
+}
+
+/* Sums */
+
+static struct statement_row *find_row(struct statement_rows *rows, struct statement_key key)
+{
+    for (size_t i = 0; i < rows->n; i++)
+        if (memcmp(&rows->items[i].key, &key, sizeof key) == 0)
+            return &rows->items[i];
+    return NULL;
+}
+
+void statement_rows_add_other(struct statement_rows *io, const struct statement_row *row,
+                              size_t owners_max)
+{
+    struct statement_key owner = {.database = row->key.database, .role = row->key.role};
+    struct statement_row *sum = find_row(io, owner);
+
+    if (sum == NULL && io->n >= owners_max) {
+        owner = (struct statement_key){0};
+        sum = find_row(io, owner);
+    }
+    if (sum != NULL)
+        statement_counts_merge(&sum->counts, &row->counts);
+    else
+        *ARRAY_PUSH(io) = (struct statement_row){owner, OTHER_TEXT, row->counts};
 }
 
 /* The table */
@@ -80,6 +117,27 @@ static struct statement_entry **find_locked(struct shard *shard, struct statemen
     while (*at != NULL && memcmp(&(*at)->row.key, &key, sizeof key) != 0)
         at = &(*at)->next;
     return at;
+}
+
+/* Returns false if the entry has counted nothing since its gain was last taken. */
+static bool take_gain_locked(struct statement_entry *e, struct statement_row *out)
+{
+    if (e->row.counts.calls == e->taken.calls && e->row.counts.total_ns == e->taken.total_ns)
+        return false;
+    *out = e->row;
+    statement_counts_subtract(&out->counts, &e->taken);
+    e->taken = e->row.counts;
+    return true;
+}
+
+/* Sets the entry's counts to zero, but keeps their gain for statement_stats_take_gains(). */
+static void clear_locked(struct shard *shard, struct statement_entry *e)
+{
+    struct statement_row gain;
+
+    if (take_gain_locked(e, &gain))
+        statement_rows_add_other(&shard->removed_gains, &gain, SHARD_OWNERS);
+    e->row.counts = e->taken = (struct statement_counts){0};
 }
 
 static void remove_locked(struct shard *shard, struct statement_entry **at)
@@ -109,6 +167,7 @@ static bool evict_locked(struct shard *shard)
     if (least == NULL)
         return false;
     statement_counts_merge(&shard->evicted, &(*least)->row.counts);
+    clear_locked(shard, *least);
     remove_locked(shard, least);
     return true;
 }
@@ -228,7 +287,7 @@ static void flush_recorders(struct statement_stats *all)
 void statement_stats_each(struct statement_stats *all,
                           void (*fn)(void *arg, const struct statement_row *row), void *arg)
 {
-    struct statement_row other = {.text = "<other>"};
+    struct statement_row other = {.text = OTHER_TEXT};
 
     flush_recorders(all);
     for (struct shard *shard = all->shards; shard < all->shards + SHARDS; shard++) {
@@ -242,6 +301,25 @@ void statement_stats_each(struct statement_stats *all,
     }
     if (other.counts.calls > 0)
         fn(arg, &other);
+}
+
+void statement_stats_take_gains(struct statement_stats *all,
+                                void (*fn)(void *arg, const struct statement_row *row), void *arg)
+{
+    struct statement_row gain;
+
+    flush_recorders(all);
+    for (struct shard *shard = all->shards; shard < all->shards + SHARDS; shard++) {
+        pthread_mutex_lock(&shard->mu);
+        for (size_t i = 0; i < SHARD_CHAINS; i++)
+            for (struct statement_entry *e = shard->chains[i]; e != NULL; e = e->next)
+                if (take_gain_locked(e, &gain))
+                    fn(arg, &gain);
+        for (size_t i = 0; i < shard->removed_gains.n; i++)
+            fn(arg, &shard->removed_gains.items[i]);
+        shard->removed_gains.n = 0;
+        pthread_mutex_unlock(&shard->mu);
+    }
 }
 
 static bool matches(struct statement_key key, struct statement_key which)
@@ -259,7 +337,7 @@ static void reset_chain_locked(struct shard *shard, struct statement_entry **at,
         bool is_reset = matches(e->row.key, which);
 
         if (is_reset)
-            e->row.counts = (struct statement_counts){0};
+            clear_locked(shard, e);
         if (is_reset && e->n_pins == 0)
             remove_locked(shard, at);
         else

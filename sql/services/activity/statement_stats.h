@@ -14,6 +14,7 @@
 
 #include <pthread.h>
 
+#include "base/array.h"
 #include "sql/services/activity/statement_counts.h"
 
 enum {
@@ -75,9 +76,23 @@ struct statement_row {
     const char *text;
     struct statement_counts counts;
 };
+
+struct statement_rows {
+    ARRAY_OF(struct statement_row)
+};
+/* Adds the counts to the row "<other>" of the same role and database, which has fingerprint 0.
+ * Beyond `owners_max` such rows, it adds them to one with a zero key. */
+void statement_rows_add_other(struct statement_rows *io, const struct statement_row *row,
+                              size_t owners_max);
+
 /* Calls fn for each entry with calls, under a lock. The row is borrowed for the call. */
 void statement_stats_each(struct statement_stats *all,
                           void (*fn)(void *arg, const struct statement_row *row), void *arg);
+/* The same for what has been counted since the last call, so only one reader may use it. Entries
+ * that were evicted or reset meanwhile are added up for each role and database, with fingerprint 0.
+ * A key may come more than once. */
+void statement_stats_take_gains(struct statement_stats *all,
+                                void (*fn)(void *arg, const struct statement_row *row), void *arg);
 /* Discards the counts of matching entries. A zero field of `which` matches everything. */
 void statement_stats_reset(struct statement_stats *all, struct statement_key which);
 

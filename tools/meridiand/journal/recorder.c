@@ -39,7 +39,6 @@ struct recorder {
     struct catalog *catalog; /* a reference, or NULL */
     struct busy_sessions samples;
     struct arena samples_mem;
-    struct statement_totals statements;
     struct outage outages[STORE_NODES_MAX];
     size_t n_outages;
 
@@ -223,7 +222,7 @@ static void record_statements(struct recorder *r)
     struct text_rows rows;
 
     init_rows(&rows, HISTORY_OF_STATEMENTS);
-    workload_statement_rows(sql_statement_stats(r->db), &r->statements, r->catalog, now_us, &rows);
+    workload_statement_rows(sql_statement_stats(r->db), r->catalog, now_us, &rows);
     journal_add(r->journal, HISTORY_OF_STATEMENTS, now_us, &rows);
     text_rows_fini(&rows);
 }
@@ -361,7 +360,6 @@ void recorder_free(struct recorder *r)
     journal_close(r->journal);
     catalog_unref(r->catalog);
     ARRAY_FINI(&r->samples);
-    ARRAY_FINI(&r->statements);
     arena_fini(&r->samples_mem);
     free(r);
 }

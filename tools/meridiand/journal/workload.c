@@ -30,52 +30,21 @@ static void put_text_of(const struct catalog *c, uint32_t database, const char *
 
 /* Statements */
 
-struct look {
-    const struct statement_totals *seen;
-    struct statement_totals totals, gains;
-    struct arena mem; /* for the texts of the gains */
+struct gains {
+    struct statement_rows named;  /* have a fingerprint */
+    struct statement_rows others; /* one for each role and database */
+    struct arena mem;             /* for the texts */
 };
 
-static int by_key(const void *a, const void *b)
+static void add_gain(void *arg, const struct statement_row *row)
 {
-    const struct statement_row *x = a, *y = b;
+    struct gains *g = arg;
 
-    return memcmp(&x->key, &y->key, sizeof x->key);
-}
-
-/* The largest duration stays that of all time, which only bounds the quantiles. */
-static void subtract(struct statement_counts *c, const struct statement_counts *before)
-{
-    c->calls -= before->calls;
-    c->rows -= before->rows;
-    c->errors -= before->errors;
-    c->retries -= before->retries;
-    c->total_ns -= before->total_ns;
-    for (int i = 0; i < TIME_KINDS; i++)
-        c->split_ns[i] -= before->split_ns[i];
-    for (int i = 0; i < STATEMENT_BUCKETS; i++)
-        c->buckets[i] -= before->buckets[i];
-}
-
-static void look_at(void *arg, const struct statement_row *row)
-{
-    struct look *look = arg;
-    struct statement_row gain = *row;
-    const struct statement_row *before =
-        look->seen->n == 0 ? NULL
-                           : bsearch(row, look->seen->items, look->seen->n, sizeof *row, by_key);
-
-    if (row->key.database == 0) /* the sum of evicted entries, which were recorded before */
-        return;
-    *ARRAY_PUSH(&look->totals) = (struct statement_row){.key = row->key, .counts = row->counts};
-    /* Smaller counts have been reset or evicted, and have started again from zero. */
-    if (before != NULL && before->counts.calls <= row->counts.calls &&
-        before->counts.total_ns <= row->counts.total_ns)
-        subtract(&gain.counts, &before->counts);
-    if (gain.counts.calls == 0 && gain.counts.total_ns == 0)
-        return;
-    gain.text = arena_strdup(&look->mem, row->text);
-    *ARRAY_PUSH(&look->gains) = gain;
+    if (row->key.fingerprint == 0)
+        statement_rows_add_other(&g->others, row, WORKLOAD_ROLES_MAX);
+    else
+        *ARRAY_PUSH(&g->named) =
+            (struct statement_row){row->key, arena_strdup(&g->mem, row->text), row->counts};
 }
 
 /* Failures come first, because a statement that fails at once takes no time. */
@@ -89,28 +58,14 @@ static int by_importance(const void *a, const void *b)
     return (x->total_ns < y->total_ns) - (x->total_ns > y->total_ns);
 }
 
-/* Replaces the least important rows with one for each role and database. */
-static void add_up_others(struct statement_totals *gains)
+static void keep_most_important(struct gains *g)
 {
-    size_t n = WORKLOAD_STATEMENTS_MAX;
-
-    if (gains->n <= n)
+    if (g->named.n <= WORKLOAD_STATEMENTS_MAX)
         return;
-    qsort(gains->items, gains->n, sizeof *gains->items, by_importance);
-    for (size_t i = WORKLOAD_STATEMENTS_MAX; i < gains->n; i++) {
-        struct statement_row other = gains->items[i];
-        size_t k = WORKLOAD_STATEMENTS_MAX;
-
-        other.key.fingerprint = 0;
-        other.text = "<other>";
-        while (k < n && by_key(&gains->items[k], &other) != 0)
-            k++;
-        if (k < n)
-            statement_counts_merge(&gains->items[k].counts, &other.counts);
-        else if (n < WORKLOAD_STATEMENTS_MAX + WORKLOAD_ROLES_MAX)
-            gains->items[n++] = other;
-    }
-    gains->n = n;
+    qsort(g->named.items, g->named.n, sizeof *g->named.items, by_importance);
+    for (size_t i = WORKLOAD_STATEMENTS_MAX; i < g->named.n; i++)
+        statement_rows_add_other(&g->others, &g->named.items[i], WORKLOAD_ROLES_MAX);
+    g->named.n = WORKLOAD_STATEMENTS_MAX;
 }
 
 static void put_statement(const struct statement_row *s, const struct catalog *c, int64_t time_us,
@@ -134,27 +89,21 @@ static void put_statement(const struct statement_row *s, const struct catalog *c
         text_rows_put_number(out, n->split_ns[kind] / NS_PER_US);
 }
 
-static void sort_by_key(struct statement_totals *rows)
+void workload_statement_rows(struct statement_stats *stats, const struct catalog *c,
+                             int64_t time_us, struct text_rows *out)
 {
-    if (rows->n > 0)
-        qsort(rows->items, rows->n, sizeof *rows->items, by_key);
-}
+    struct gains g = {0};
 
-void workload_statement_rows(struct statement_stats *stats, struct statement_totals *io_seen,
-                             const struct catalog *c, int64_t time_us, struct text_rows *out)
-{
-    struct look look = {.seen = io_seen};
-
-    arena_init(&look.mem, 0);
-    statement_stats_each(stats, look_at, &look);
-    add_up_others(&look.gains);
-    for (size_t i = 0; i < look.gains.n; i++)
-        put_statement(&look.gains.items[i], c, time_us, out);
-    sort_by_key(&look.totals);
-    ARRAY_FINI(io_seen);
-    *io_seen = look.totals;
-    ARRAY_FINI(&look.gains);
-    arena_fini(&look.mem);
+    arena_init(&g.mem, 0);
+    statement_stats_take_gains(stats, add_gain, &g);
+    keep_most_important(&g);
+    for (size_t i = 0; i < g.named.n; i++)
+        put_statement(&g.named.items[i], c, time_us, out);
+    for (size_t i = 0; i < g.others.n; i++)
+        put_statement(&g.others.items[i], c, time_us, out);
+    ARRAY_FINI(&g.named);
+    ARRAY_FINI(&g.others);
+    arena_fini(&g.mem);
 }
 
 /* Waits */

@@ -15,18 +15,13 @@ struct catalog;
 
 enum {
     WORKLOAD_STATEMENTS_MAX = 50, /* in an interval; the others are added up for each role */
-    WORKLOAD_ROLES_MAX = 200,     /* that get such a sum */
+    WORKLOAD_ROLES_MAX = 200,     /* that get such a sum; the rest has one without a role */
     WORKLOAD_WAITS_MAX = 30       /* in an interval; the shorter ones are dropped */
 };
 
-/* The statistics at the last look, by key and without texts. Zeroed memory is empty. */
-struct statement_totals {
-    ARRAY_OF(struct statement_row)
-};
-
-/* Appends what has been counted since *io_seen, and updates that. */
-void workload_statement_rows(struct statement_stats *stats, struct statement_totals *io_seen,
-                             const struct catalog *c, int64_t time_us, struct text_rows *out);
+/* Appends what has been counted since the last call. */
+void workload_statement_rows(struct statement_stats *stats, const struct catalog *c,
+                             int64_t time_us, struct text_rows *out);
 /* Each sample stands for one second. */
 void workload_wait_rows(const struct busy_sessions *samples, node_id node, const struct catalog *c,
                         int64_t time_us, struct text_rows *out);
