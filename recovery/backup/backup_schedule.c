@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "base/audit_file.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "recovery/backup/backup_run.h"
@@ -59,6 +60,20 @@ static void set_error(char out[static SCHEDULE_ERROR_MAX], const char *text)
 static const char *protection_owner(const char *destination, struct arena *mem)
 {
     return arena_printf(mem, "backup schedule to %s", destination);
+}
+
+/* No statement stands behind a backup of a schedule, so the schedule audits it. */
+static void audit_backup(const struct scheduler *s, bool is_full)
+{
+    struct audit_file *file = log_audit_file(s->b->o.log);
+    struct audit_record r = {.event = "backup.scheduled"};
+
+    if (file == NULL)
+        return;
+    audit_put_text(&r, "destination", s->schedule.destination);
+    audit_put_number(&r, "id", (int64_t)job_task_job(s->task)->id);
+    audit_put_bool(&r, "full", is_full);
+    (void)audit_file_write(file, &r); /* nothing refers to it */
 }
 
 /* Saving */
@@ -132,6 +147,8 @@ static enum status save(struct scheduler *s, struct err *err)
     if (!has_changes(s))
         return ST_OK;
     s->state.sequence++;
+    if (s->changes.start_backup)
+        audit_backup(s, s->changes.backup_from == 0);
     TRY(job_task_transact(s->task, write_changes, s, err));
     if (s->changes.start_backup || s->changes.start_retention)
         jobs_kick(s->b->o.jobs);
@@ -260,6 +277,7 @@ static enum status take_incremental(struct scheduler *s, tstamp from, struct err
     enum status st;
 
     ASSERT(from != 0);
+    audit_backup(s, false);
     st = backup_run_once(s->b, &o, err);
     if (backup_is_too_long(st, err))
         st = backup_run_in_parts(s->b, &o, err);
