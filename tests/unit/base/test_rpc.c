@@ -455,28 +455,50 @@ static void fault_reorder_and_delay_lose_nothing(void **state)
     assert_true(w->node[1].disordered > 0);
 }
 
+/* Sends 20 large messages and a call over a path that delivers nothing. Returns false if the
+ * connection was lost meanwhile, as after a stall of this process: that empties the queue. */
+static bool overfill_queue(struct world *w, struct bytes big, int64_t *out_dropped,
+                           struct waiter *out_call)
+{
+    int64_t lost = counter(w, 0, "meridian_rpc_connections_lost_total");
+    int64_t dropped = counter(w, 0, "meridian_rpc_dropped_full_total");
+
+    await_up(w, 0, 1);
+    rpc_set_fault(w->node[0].rpc, 2, &(struct rpc_fault){.delay_ns = INT64_C(3600) * NS_PER_S});
+    for (int i = 0; i < 20; i++) {
+        int64_t heard = counter(w, 1, "meridian_rpc_bytes_received_total");
+
+        rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, COUNT, big);
+        /* Under a sanitizer, copying them all in one go can keep the link's heartbeats from leaving
+         * until the peer closes it. */
+        AWAIT(i >= 16 || counter(w, 1, "meridian_rpc_bytes_received_total") > heard);
+    }
+    *out_dropped = counter(w, 0, "meridian_rpc_dropped_full_total") - dropped;
+    call_start(w, 0, 1, COUNT, big, in_ms(20000), out_call);
+    (void)waiter_wait(out_call); /* the caller judges it */
+    return rpc_peer_up(w->node[0].rpc, 2) &&
+           counter(w, 0, "meridian_rpc_connections_lost_total") == lost;
+}
+
 /* A slow path fills the queue: what does not fit is dropped or RETRY, nothing grows without bound. */
 static void queue_full_is_dropped_and_retry(void **state)
 {
     struct world *w = *state;
-    struct rpc_fault fault = {.delay_ns = INT64_C(3600) * NS_PER_S};
     size_t len = 4 * 1024 * 1024;
     uint8_t *big = calloc(1, len);
+    uint64_t incarnation = 1;
     struct waiter wait;
+    int64_t dropped;
 
     open_pair(w);
-    rpc_set_fault(w->node[0].rpc, 2, &fault);
-    for (int i = 0; i < 20; i++) {
-        int64_t heard = counter(w, 1, "meridian_rpc_bytes_received_total");
-
-        rpc_send(w->node[0].rpc, 2, RPC_CONSENSUS, COUNT, bytes_of(big, len));
-        /* Under a sanitizer, copying them all in one go can keep the link's heartbeats from leaving
-         * until the peer closes it, which empties the queue. */
-        AWAIT(i >= 16 || counter(w, 1, "meridian_rpc_bytes_received_total") > heard);
+    while (!overfill_queue(w, bytes_of(big, len), &dropped, &wait)) {
+        assert_true(++incarnation <= 5);
+        waiter_fini(&wait);
+        node_close(w, 0);
+        node_open(w, 0, incarnation);
     }
-    assert_int_equal(counter(w, 0, "meridian_rpc_dropped_full_total"), 20 - 16);
-    call_start(w, 0, 1, COUNT, bytes_of(big, len), in_ms(20000), &wait);
-    assert_int_equal(waiter_wait(&wait), ST_RETRY);
+    assert_int_equal(dropped, 20 - 16);
+    assert_int_equal(wait.st, ST_RETRY);
     assert_string_equal(wait.err.sqlstate, "53400");
     waiter_fini(&wait);
     free(big);
