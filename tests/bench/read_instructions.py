@@ -46,16 +46,19 @@ class Node:
             self.run("SELECT v FROM t WHERE k = $1", [str(1 + i % ROWS)])
 
     def count(self, n):
-        """Returns the instructions for one read: of the busiest thread, and of all threads."""
+        """Returns the instructions for one read: of the session's thread, which is the busiest,
+        of that and the export thread, and of all threads."""
         self.read(ROWS)
         subprocess.run(["callgrind_control", "--zero", self.pid], check=True, capture_output=True)
         self.read(n)
         subprocess.run(["callgrind_control", "--dump", self.pid], check=True, capture_output=True)
-        threads = []
+        threads, export = [], 0
         for path in self.dir.glob("counts.*"):
-            threads += map(int, re.findall(r"^totals: (\d+)", path.read_text(), re.M))
+            text = path.read_text()
+            threads += map(int, re.findall(r"^totals: (\d+)", text, re.M))
+            export += threads[-1] if "otlp_encode" in text else 0
             path.unlink()
-        return max(threads) / n, sum(threads) / n
+        return max(threads) / n, (max(threads) + export) / n, sum(threads) / n
 
 
 def report(name, counts, baseline):
@@ -70,7 +73,7 @@ def main():
     parser.add_argument("--reads", type=int, default=20_000)
     args = parser.parse_args()
     baseline = None
-    print(f"{'':18} {'session thread':>19} {'all threads':>19}")
+    print(f"{'':18} {'session thread':>19} {'with the export':>19} {'all threads':>19}")
     if args.baseline:
         with Servers() as servers:
             baseline = Node(servers, args.baseline, []).count(args.reads)
