@@ -351,18 +351,15 @@ const struct object *catalog_sequence_of(const struct catalog *c, uint32_t table
 const struct table *catalog_index(const struct catalog *c, uint32_t schema, const char *name,
                                   const struct index **out_index)
 {
-    for (size_t i = 0; i < c->n_tables; i++) {
-        const struct index *ix =
-            c->tables[i]->schema == schema ? table_index(c->tables[i], name) : NULL;
+    const struct table *t = catalog_table_with(c, schema, name, table_has_index, 0);
 
-        if (ix != NULL) {
-            note_id(c, c->tables[i]->id);
-            *out_index = ix;
-            return c->tables[i];
-        }
+    if (t == NULL) {
+        note_name(c, schema, name);
+        return NULL;
     }
-    note_name(c, schema, name);
-    return NULL;
+    note_id(c, t->id);
+    *out_index = table_index(t, name);
+    return t;
 }
 
 /* System rows */

@@ -113,3 +113,34 @@ void catalog_each_named(const struct catalog *c, enum name_match match, struct b
     for (; lo < sorted->n && matches(&s, sorted->items[lo].name); lo++)
         fn(arg, &sorted->items[lo]);
 }
+
+struct table_search {
+    uint32_t schema, except_id;
+    bool (*has)(const struct table *t, const char *name);
+    const struct table *found;
+};
+
+static void try_table(void *arg, const struct named *n)
+{
+    struct table_search *s = arg;
+    const struct table *t = n->object->table;
+
+    if (t != NULL && t->schema == s->schema && t->id != s->except_id && s->has(t, n->name) &&
+        (s->found == NULL || strcmp(t->name, s->found->name) < 0))
+        s->found = t;
+}
+
+const struct table *catalog_table_with(const struct catalog *c, uint32_t schema, const char *name,
+                                       bool (*has)(const struct table *t, const char *name),
+                                       uint32_t except_id)
+{
+    struct table_search s = {schema, except_id, has, .found = NULL};
+
+    catalog_each_named(c, NAME_EQUALS, bytes_str(name), try_table, &s);
+    return s.found;
+}
+
+bool table_has_index(const struct table *t, const char *name)
+{
+    return table_index(t, name) != NULL;
+}

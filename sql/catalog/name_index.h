@@ -34,5 +34,11 @@ struct name_index *catalog_name_index(const struct catalog *c);
 enum name_match { NAME_EQUALS, NAME_STARTS };
 void catalog_each_named(const struct catalog *c, enum name_match match, struct bytes text,
                         void (*fn)(void *arg, const struct named *n), void *arg);
+/* Returns the schema's first table by name, other than `except_id`, that `has` an index or a
+ * constraint of this name; or NULL. */
+const struct table *catalog_table_with(const struct catalog *c, uint32_t schema, const char *name,
+                                       bool (*has)(const struct table *t, const char *name),
+                                       uint32_t except_id);
+bool table_has_index(const struct table *t, const char *name);
 
 #endif

@@ -175,6 +175,7 @@ struct touched {
     uint32_t id;
     const struct table *now; /* NULL: dropped */
     struct touched *next;
+    struct touched *below[2]; /* in the tree, whose level n branches on bit n of an id */
 };
 
 static enum status follow_logging(struct change *c, struct err *err)
@@ -282,7 +283,7 @@ out:
     if (st != ST_ABORT)
         tell_notices(&c, o->env);
     buf_fini(&c.notices);
-    uses_fini(&c.touched_rows);
+    uses_fini(&c.index_names);
     catalog_unref(c.named);
     catalog_unref(c.catalog);
     arena_fini(&mem);
@@ -531,22 +532,26 @@ enum status ddl_take_id(struct change *c, uint32_t *out, struct err *err)
 
 static void remember(struct change *c, uint32_t id, const struct table *now)
 {
-    struct touched *t = arena_alloc(c->mem, sizeof *t);
+    struct touched *t = arena_alloc(c->mem, sizeof *t), **at = &c->latest;
 
-    *t = (struct touched){id, now, c->touched};
+    *t = (struct touched){id, now, .next = c->touched};
     c->touched = t;
-    c->touched_rows.lists = true;
-    uses_add(&c->touched_rows, id);
+    for (uint32_t bits = id; *at != NULL && (*at)->id != id; bits >>= 1)
+        at = &(*at)->below[bits & 1];
+    if (*at != NULL)
+        memcpy(t->below, (*at)->below, sizeof t->below);
+    *at = t;
+    c->index_names.lists = true;
     for (size_t i = 0; now != NULL && i < now->n_indexes; i++)
-        uses_add(&c->touched_rows, row_of_name(now->schema, now->indexes[i].name));
+        uses_add(&c->index_names, row_of_name(now->schema, now->indexes[i].name));
 }
 
 static const struct touched *find_touched(const struct change *c, uint32_t id)
 {
-    const struct touched *x = uses_has(&c->touched_rows, id) ? c->touched : NULL;
+    const struct touched *x = c->latest;
 
-    while (x != NULL && x->id != id)
-        x = x->next;
+    for (uint32_t bits = id; x != NULL && x->id != id; bits >>= 1)
+        x = x->below[bits & 1];
     return x;
 }
 
@@ -566,7 +571,7 @@ const struct table *ddl_latest_by_id(const struct change *c, uint32_t id)
 
 bool ddl_made_index(const struct change *c, const struct table *self, const char *name)
 {
-    if (!uses_has(&c->touched_rows, row_of_name(c->schema, name)))
+    if (!uses_has(&c->index_names, row_of_name(c->schema, name)))
         return false;
     for (const struct touched *x = c->touched; x != NULL; x = x->next) {
         if (x->now != NULL && x->now->schema == c->schema && (self == NULL || x->id != self->id) &&

@@ -35,10 +35,11 @@ struct change {
     /* The same, without temporary objects where the change is the cluster's: what it may name. */
     struct catalog *named;
     struct arena *mem;
-    uint32_t schema;          /* in which it makes names */
-    uint32_t owner;           /* of what it makes: a role */
-    struct touched *touched;  /* tables that it has written so far */
-    struct uses touched_rows; /* their ids and the names of their indexes; owned */
+    uint32_t schema;         /* in which it makes names */
+    uint32_t owner;          /* of what it makes: a role */
+    struct touched *touched; /* tables that it has written so far */
+    struct touched *latest;  /* the last entry of each, as a tree */
+    struct uses index_names; /* of their indexes; owned */
     uint32_t tree; /* the table whose partitions it is going through (ddl_is_in_tree), or 0 */
     struct new_sequence *sequences; /* that it has made */
     struct altered_sequence *altered_sequences;

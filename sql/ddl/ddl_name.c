@@ -1,6 +1,7 @@
 /* Names that are chosen for indexes and constraints. */
 #include <string.h>
 
+#include "sql/catalog/name_index.h"
 #include "sql/ddl/ddl_int.h"
 
 bool name_taken(const struct change *c, const struct table *self, const char *name)
@@ -34,16 +35,9 @@ static bool table_has_constraint(const struct table *t, const char *name)
 
 static bool constraint_taken(const struct change *c, const struct table *self, const char *name)
 {
-    const struct catalog *catalog = c->catalog;
-
-    for (size_t i = 0; i < catalog->n_tables; i++) {
-        const struct table *t = catalog->tables[i];
-
-        if (t->schema == c->schema && (self == NULL || t->id != self->id) &&
-            table_has_constraint(t, name))
-            return true;
-    }
-    return self != NULL && table_has_constraint(self, name);
+    return (self != NULL && table_has_constraint(self, name)) ||
+           catalog_table_with(c->catalog, c->schema, name, table_has_constraint,
+                              self != NULL ? self->id : 0) != NULL;
 }
 
 const char *joined_names(struct arena *mem, const struct ident_list *names)
