@@ -207,7 +207,7 @@ static enum status check_by_rules(struct http_auth *a, const struct http_request
     if (request->user != NULL) {
         attempt->user = request->user;
     } else if (request->token != NULL) {
-        attempt->user = login_name_in_token(a->logins, request->token, attempt->mem);
+        attempt->user = login_name_in_token(a->logins, attempt, request->token);
     } else if (request->certificate != NULL) {
         attempt->user = request->certificate->common_name;
     } else {

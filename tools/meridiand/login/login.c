@@ -113,18 +113,6 @@ out:
     return st;
 }
 
-const char *login_name_in_token(struct logins *l, const char *token, struct arena *mem)
-{
-    struct login_rules *r = logins_rules(l);
-    const char *name = NULL;
-
-    for (size_t i = 0; name == NULL && i < r->n; i++)
-        if (r->rules[i].hba.method == HBA_JWT)
-            name = jwt_claimed_name(&r->rules[i].jwt, token, mem);
-    login_rules_unref(r);
-    return name;
-}
-
 /* The log */
 
 bool logins_are_audited(const struct logins *l)

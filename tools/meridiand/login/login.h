@@ -105,8 +105,9 @@ enum status login_check_password(struct logins *l, struct login_attempt *a,
 enum status login_check_role(struct logins *l, struct login_attempt *a,
                              struct err *err) MRD_CHECKED;
 
-/* Returns the name, not yet verified, in a token of an issuer that a rule names. Else NULL. */
-const char *login_name_in_token(struct logins *l, const char *token, struct arena *mem);
+/* Returns the name, not yet verified, in a token of an issuer that a rule names. Else NULL. Rules
+ * may read different claims, so the first one that applies to its name and this client wins. */
+const char *login_name_in_token(struct logins *l, const struct login_attempt *a, const char *token);
 
 /* `reason` is one word. `detail` may be NULL. */
 void login_log_refused(const struct logins *l, const struct login_attempt *a, const char *reason,

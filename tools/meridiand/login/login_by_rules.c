@@ -357,21 +357,60 @@ out:
     return st;
 }
 
+static void check_init(struct check *c, struct logins *l, const struct login_rules *rules,
+                       struct login_attempt *a)
+{
+    *c = (struct check){.logins = l,
+                        .a = a,
+                        .rules = rules,
+                        .client = {.address = ip_address_of((const struct sockaddr *)&a->address),
+                                   .uses_tls = a->uses_tls,
+                                   .resolve_database = resolve_database,
+                                   .is_member = is_member,
+                                   .arg = c}};
+    a->role = a->user;
+}
+
 enum status login_by_rules(struct logins *l, struct login_attempt *a, struct err *err)
 {
     struct login_rules *rules = logins_rules(l);
-    struct check c = {.logins = l,
-                      .a = a,
-                      .rules = rules,
-                      .client = {.address = ip_address_of((const struct sockaddr *)&a->address),
-                                 .uses_tls = a->uses_tls,
-                                 .resolve_database = resolve_database,
-                                 .is_member = is_member,
-                                 .arg = &c}};
+    struct check c;
     enum status st;
 
-    a->role = a->user;
+    check_init(&c, l, rules, a);
     st = check_attempt(&c, err);
     login_rules_unref(rules);
     return st;
+}
+
+static bool applies_to(struct logins *l, const struct login_rule *rule, struct login_attempt trial,
+                       const char *name)
+{
+    struct check c;
+    struct err err;
+
+    trial.user = name;
+    check_init(&c, l, NULL, &trial);
+    c.client.user = name;
+    c.client.database = resolve_database(&c, trial.database);
+    return hba_match(&rule->hba, &c.client, &err) == ST_OK;
+}
+
+const char *login_name_in_token(struct logins *l, const struct login_attempt *a, const char *token)
+{
+    struct login_rules *r = logins_rules(l);
+    const char *chosen = NULL;
+    bool applies = false;
+
+    for (size_t i = 0; !applies && i < r->n; i++) {
+        const struct login_rule *rule = &r->rules[i];
+        const char *name =
+            rule->hba.method == HBA_JWT ? jwt_claimed_name(&rule->jwt, token, a->mem) : NULL;
+
+        applies = name != NULL && applies_to(l, rule, *a, name);
+        if (applies || chosen == NULL)
+            chosen = name;
+    }
+    login_rules_unref(r);
+    return chosen;
 }
