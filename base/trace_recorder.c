@@ -22,7 +22,6 @@ struct trace_recorder {
     struct {
         ARRAY_OF(struct trace_span)
     } spans;
-    int64_t shortest_ns; /* that is still kept; rises whenever the list is full */
     uint64_t n_dropped;
 };
 
@@ -58,7 +57,6 @@ static void begin_statement_locked(struct trace_recorder *r, uint64_t statement)
         ARRAY_FINI(&r->spans);
     r->statement = statement;
     r->spans.n = 0;
-    r->shortest_ns = 0;
     r->n_dropped = 0;
 }
 
@@ -67,6 +65,49 @@ static int by_value(const void *a, const void *b)
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
 
     return (x > y) - (x < y);
+}
+
+/* A series of short requests is one request span without a peer. */
+static bool is_series(const struct trace_span *span)
+{
+    return span->kind == SPAN_REQUEST && span->peer == 0;
+}
+
+/* Adds a request to the series, unless a pause longer than the request lies between them. */
+static bool join_series(struct trace_span *series, const struct trace_span *request)
+{
+    int64_t series_end_ns = series->start_ns + series->duration_ns;
+    int64_t end_ns = request->start_ns + request->duration_ns;
+
+    if (request->start_ns - series_end_ns > request->duration_ns || end_ns < series->start_ns)
+        return false;
+    if (request->start_ns < series->start_ns)
+        series->start_ns = request->start_ns;
+    series->duration_ns = (end_ns > series_end_ns ? end_ns : series_end_ns) - series->start_ns;
+    if (series->request != request->request)
+        series->request = 0;
+    return true;
+}
+
+/* Replaces short requests with series, so that a statement that is slow because it makes hundreds
+ * of them still shows where its time went. The other short spans stay for the caller to drop. */
+static void form_series_locked(struct trace_recorder *r, int64_t short_ns)
+{
+    struct trace_span *series = NULL;
+
+    for (struct trace_span *span = r->spans.items; span < r->spans.items + r->spans.n; span++) {
+        if (span->kind != SPAN_REQUEST || (span->duration_ns > short_ns && !is_series(span)))
+            continue;
+        if (series != NULL && join_series(series, span)) {
+            span->duration_ns = 0;
+            continue;
+        }
+        *span = (struct trace_span){.start_ns = span->start_ns,
+                                    .duration_ns = span->duration_ns,
+                                    .kind = SPAN_REQUEST,
+                                    .request = span->request};
+        series = span;
+    }
 }
 
 /* A child is never longer than its parent, so no span loses its parent. */
@@ -78,10 +119,10 @@ static void drop_shorter_half_locked(struct trace_recorder *r)
     for (size_t i = 0; i < n; i++)
         durations[i] = r->spans.items[i].duration_ns;
     qsort(durations, n, sizeof *durations, by_value);
-    r->shortest_ns = durations[n / 2] + 1;
+    form_series_locked(r, durations[n / 2]);
     r->spans.n = 0;
     for (size_t i = 0; i < n; i++)
-        if (r->spans.items[i].duration_ns >= r->shortest_ns)
+        if (r->spans.items[i].duration_ns > durations[n / 2])
             r->spans.items[r->spans.n++] = r->spans.items[i];
     r->n_dropped += n - r->spans.n;
 }
@@ -125,14 +166,10 @@ static void add_locked(struct trace_recorder *r, const struct trace_span *spans,
 {
     if (r->spans.n >= n && extend(&r->spans.items[r->spans.n - n], spans, n))
         return;
-    if (r->spans.n + n > TRACE_SPANS_MAX)
+    while (r->spans.n + n > TRACE_SPANS_MAX)
         drop_shorter_half_locked(r);
-    for (size_t i = 0; i < n; i++) {
-        if (spans[i].duration_ns >= r->shortest_ns)
-            *ARRAY_PUSH(&r->spans) = spans[i];
-        else
-            r->n_dropped++;
-    }
+    for (size_t i = 0; i < n; i++)
+        *ARRAY_PUSH(&r->spans) = spans[i];
 }
 
 void trace_add(struct trace_ref to, const struct trace_span *spans, size_t n)

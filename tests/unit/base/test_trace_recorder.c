@@ -49,6 +49,7 @@ static void add_request(struct trace_ref to, int64_t start_ms, int64_t ms, enum 
         spans[i] = (struct trace_span){.start_ns = start_ms * NS_PER_MS + i,
                                        .duration_ns = ms * NS_PER_MS - 2 * i,
                                        .holder.session = i == 2 ? holder : 0,
+                                       .peer = i == 0 ? 2 : 0,
                                        .kind = (uint8_t)kinds[i],
                                        .depth = (uint8_t)i};
     trace_add(to, spans, 3);
@@ -108,6 +109,26 @@ static void a_full_list_keeps_the_longest_spans_and_their_parents(void **state)
     assert_int_equal(n_long, 3);
 }
 
+static void many_short_requests_become_a_series(void **state)
+{
+    enum { SERIAL = 1000, PARALLEL = 40 };
+    struct fixture *f = *state;
+    int64_t covered_ns = 0;
+    size_t n;
+
+    for (int64_t i = 0; i < SERIAL; i++)
+        add_request(f->ref, 31 * i, 30, SPAN_REPLICATION, 0);
+    for (int64_t i = 0; i < PARALLEL; i++)
+        add_request(f->ref, 31 * (int64_t)SERIAL + 1000, 100 + i, SPAN_REPLICATION, 0);
+    n = collect(f);
+    assert_int_equal(n + f->n_dropped, 3 * (SERIAL + PARALLEL));
+    assert_int_equal(f->spans[0].peer, 0);
+    for (size_t i = 0; i < n; i++)
+        if (f->spans[i].depth == 0 && f->spans[i].start_ns < 31 * (int64_t)SERIAL * NS_PER_MS)
+            covered_ns += f->spans[i].duration_ns;
+    assert_in_range(covered_ns / NS_PER_MS, 30 * SERIAL, 31 * SERIAL);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -117,6 +138,7 @@ int main(void)
         CASE(late_spans_do_not_reach_the_next_statement),
         CASE(a_long_remote_lock_wait_is_one_request_for_each_holder),
         CASE(a_full_list_keeps_the_longest_spans_and_their_parents),
+        CASE(many_short_requests_become_a_series),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
