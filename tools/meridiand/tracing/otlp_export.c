@@ -38,8 +38,8 @@ struct otlp_export {
     struct http_client *client;
     struct metric *m_exported, *m_dropped, *m_queued;
     pthread_t thread;
-    bool is_failing; /* the thread's: the last request has failed */
-    bool cancel;     /* by __atomic: ends a request */
+    enum status last_result; /* the thread's: of the last request */
+    bool cancel;             /* by __atomic: ends a request */
 
     pthread_mutex_t mu; /* a leaf; guards what follows */
     pthread_cond_t wake;
@@ -117,18 +117,27 @@ static bool pause_for(struct otlp_export *x, int64_t ms)
     return goes_on;
 }
 
-/* problem is NULL after a success. Only changes are logged. */
-static void note_result(struct otlp_export *x, const char *problem)
+/* Only changes are logged, such as that from an outage to a refusal, which loses traces. */
+static void note_result(struct otlp_export *x, enum status st, const char *problem)
 {
-    if (problem != NULL && !x->is_failing)
+    if (st != x->last_result && st != ST_OK)
         log_event(x->o.log, LOG_WARN, "trace.export_failed", "message=\"%s\"", problem);
-    else if (problem == NULL && x->is_failing)
+    else if (st != x->last_result)
         log_event(x->o.log, LOG_INFO, "trace.export_resumed", "dropped=%lld",
                   (long long)metric_get(x->m_dropped));
-    x->is_failing = problem != NULL;
+    x->last_result = st;
 }
 
 /* Returns ST_RETRY where the protocol allows another attempt, and ST_REJECT where it does not. */
+static enum status result_of(enum http_outcome outcome, long status)
+{
+    if (outcome != HTTP_ANSWERED)
+        return outcome == HTTP_INTERRUPTED ? ST_RETRY : ST_REJECT;
+    if (status / 100 == 2)
+        return ST_OK;
+    return status == 429 || (status >= 502 && status <= 504) ? ST_RETRY : ST_REJECT;
+}
+
 static enum status post(struct otlp_export *x, struct bytes body)
 {
     const struct http_request request = {.method = "POST",
@@ -144,18 +153,14 @@ static enum status post(struct otlp_export *x, struct bytes body)
     struct http_response response = {.body = &answer};
     enum http_outcome outcome = http_send(x->client, &request, &response);
     long status = response.status;
-    bool is_accepted = outcome == HTTP_ANSWERED && status / 100 == 2;
+    enum status st = result_of(outcome, status);
 
     buf_fini(&answer);
     if (outcome == HTTP_ANSWERED)
         (void)snprintf(response.problem, sizeof response.problem,
                        "the receiver answered with HTTP status %ld", status); /* it fits */
-    note_result(x, is_accepted ? NULL : response.problem);
-    if (is_accepted)
-        return ST_OK;
-    if (outcome != HTTP_ANSWERED)
-        return outcome == HTTP_INTERRUPTED ? ST_RETRY : ST_REJECT;
-    return status == 429 || (status >= 502 && status <= 504) ? ST_RETRY : ST_REJECT;
+    note_result(x, st, response.problem);
+    return st;
 }
 
 static void encode_batch(const struct otlp_export *x, const struct batch *b, struct buf *out)
