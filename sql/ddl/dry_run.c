@@ -11,6 +11,7 @@
 #include "sql/ddl/violations.h"
 #include "sql/func/func_effects.h"
 #include "sql/limits.h"
+#include "txn/admin/distance.h"
 #include "txn/gateway/draft.h"
 
 struct dry_job {
@@ -251,6 +252,7 @@ enum status dry_run_statement(struct dry_run *d, const struct ddl_env *env,
     own.env = harmless_env(d, env->env);
     own.pending_builds = &d->pending_builds;
     own.changed = &d->changes;
+    d->rtt_ns = txn_farthest_rtt_ns(own.space);
     own.row_seq = NULL;
     own.busy_table = NULL;
     own.catch_up = NULL;

@@ -106,6 +106,7 @@ struct dry_run {
     uint32_t first_id, next_id, next_temp_id; /* for new objects, in place of the real counters */
     int64_t n_sequence_values;
     size_t n_finished_jobs;
+    int64_t rtt_ns; /* to the farthest node */
     struct pending_builds pending_builds;
     struct {
         ARRAY_OF(struct dry_job)

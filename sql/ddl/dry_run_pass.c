@@ -12,6 +12,7 @@
 #include "sql/ddl/violations.h"
 #include "sql/limits.h"
 #include "txn/admin/span_size.h"
+#include "txn/admin/tablet_list.h"
 #include "txn/gateway/draft.h"
 
 enum { SAMPLE_ROWS = 2000, SAMPLE_BYTES = 4 * 1024 * 1024 };
@@ -22,12 +23,14 @@ struct rates {
     double foreign_key;           /* finding the referenced row */
     double entry;                 /* writing an entry of an index */
     double write_row, write_byte; /* of a rewrite */
+    int round_trips;              /* of a pass, apart from those for each tablet */
 };
 
-static const struct rates in_transaction = {550, 0.5, 2000, 5800, 1500, 22};
-static const struct rates in_job = {350, 0.8, 2500, 4000, 2200, 25};
+static const struct rates in_transaction = {550, 0.5, 2000, 5800, 1500, 22, 25};
+static const struct rates in_job = {350, 0.8, 2500, 4000, 2200, 25, 45};
 
 enum { COMMIT_MS = 1, JOB_MS = 3 }; /* apart from any rows */
+enum { COMMIT_ROUND_TRIPS = 12, TABLET_ROUND_TRIPS = 2 };
 
 /* Sizes */
 
@@ -169,9 +172,35 @@ static int64_t estimate_ns(const struct row_pass *pass, const struct planned_pas
     return (int64_t)(row_ns * (double)size->n_rows + byte_ns * (double)size->bytes);
 }
 
+/* Adds the round trips of a pass, as if the farthest node led all tablets. */
+static enum status add_distance(const struct change *c, const struct table *t,
+                                struct planned_pass *io, struct err *err)
+{
+    const struct txn_patience how = ddl_patience(c->env);
+    const struct rates *r = io->by_job ? &in_job : &in_transaction;
+    int64_t rtt_ns = c->env->dry_run->rtt_ns;
+    struct buf start = {0}, end = {0};
+    struct txn_tablets tablets;
+    struct arena mem;
+    enum status st;
+
+    if (rtt_ns == 0 || catalog_is_temp(t->id))
+        return ST_OK;
+    arena_init(&mem, 0);
+    row_put_range(&start, &end, t, &t->indexes[0]);
+    TRY(txn_tablets_in(c->env->space, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, &how,
+                       &mem, &tablets, err));
+    io->work_ns += (r->round_trips + TABLET_ROUND_TRIPS * (int64_t)tablets.n) * rtt_ns;
+out:
+    arena_fini(&mem);
+    buf_fini(&start);
+    buf_fini(&end);
+    return st;
+}
+
 int64_t dry_run_total_ns(const struct dry_run *d)
 {
-    int64_t ns = (d->changes ? COMMIT_MS : 0) * (int64_t)NS_PER_MS;
+    int64_t ns = d->changes ? COMMIT_MS * (int64_t)NS_PER_MS + COMMIT_ROUND_TRIPS * d->rtt_ns : 0;
 
     ns += (int64_t)d->n_finished_jobs * JOB_MS * NS_PER_MS;
     for (size_t i = 0; i < d->passes.n; i++)
@@ -232,6 +261,7 @@ enum status dry_run_pass(struct change *c, const struct row_pass *pass, struct e
     if (!pass->reads_one_row) {
         TRY(measure(c, stored, &planned, err));
         planned.work_ns = estimate_ns(pass, &planned);
+        TRY(add_distance(c, stored, &planned, err));
     }
     if (d->o.violations_max > 0 && (pass->rules.table != NULL || pass->convert != NULL))
         TRY(violations_search(c, pass, planned.relation, err));

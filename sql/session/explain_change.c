@@ -9,7 +9,7 @@
 #include "sql/plan/json_writer.h"
 #include "sql/session/session_audit.h"
 
-static const char estimate_source[] = "table sizes, and built-in rates of a single node";
+static const char estimate_source[] = "table sizes, round trips and built-in rates";
 
 struct explained_change {
     const struct explain_stmt *how;
