@@ -14,7 +14,7 @@
 
 enum {
     BATCH_BYTES = 64 * 1024, /* of encoded traces; a request is up to ten times as large */
-    BATCH_DELAY_MS = 200,    /* for which a trace waits for others */
+    BATCH_DELAY_MS = 1000,   /* for which a trace waits for others */
     REQUEST_MS = 10000,
     RESPONSE_BYTES_MAX = 64 * 1024,
     PAUSE_MIN_MS = 250,
