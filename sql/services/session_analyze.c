@@ -153,7 +153,9 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     TRY(txn_answer(txn, err));
     if (place_has_residency(catalog, t))
         forget_values(&made);
-    st = write_stats(db, how, put_stats, &made, err);
+    TRY(write_stats(db, how, put_stats, &made, err));
+    if (n == 0)
+        st = stats_cache_put(db->stats, &made, err);
 out:
     txn_free(txn);
     catalog_unref(catalog);
@@ -245,18 +247,21 @@ out:
 enum status session_analyze(struct session *s, const struct analyzed_list *tables, struct err *err)
 {
     struct txn_patience how = {session_deadline(s), &s->cancel};
+    bool names_columns = false; /* the statistics of the other columns have to be read */
     enum status st = ST_OK;
 
     TRY(session_catalog(s, err));
     for (size_t i = 0; i < tables->n; i++) {
         TRY(limit_time(&s->env, err));
         TRY(analyze_named(s, &how, &tables->items[i], err));
+        names_columns |= tables->items[i].columns.n > 0;
     }
     for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++) {
         if (may_analyze(s, s->catalog->tables[i]))
             TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, NULL, err));
     }
-    st = stats_cache_refresh(s->db->stats, &how, err);
+    if (names_columns)
+        st = stats_cache_refresh(s->db->stats, &how, err);
 out:
     return st;
 }
@@ -304,7 +309,6 @@ static enum status look_around(struct sql_database *db, const bool *stop, struct
     struct txn_patience how = {mono_now() + READ_S * (int64_t)NS_PER_S, stop};
     struct catalog *catalog = NULL;
     struct txn_schema_lease lease;
-    bool any = false;
     enum status st;
 
     TRY(stats_cache_refresh(db->stats, &how, err));
@@ -317,10 +321,7 @@ static enum status look_around(struct sql_database *db, const bool *stop, struct
         if (!is_due(db, catalog->tables[i]->id))
             continue;
         TRY(analyze(db, &how, catalog->tables[i]->id, NULL, 0, NULL, err));
-        any = true;
     }
-    if (any)
-        st = stats_cache_refresh(db->stats, &how, err);
 out:
     catalog_unref(catalog);
     return st;

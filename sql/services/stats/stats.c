@@ -156,6 +156,24 @@ out:
     return st;
 }
 
+enum status stats_copy_columns(const struct table_stats *s, struct arena *mem,
+                               struct table_stats *out, struct err *err)
+{
+    struct buf value = {0};
+    enum status st = ST_OK;
+
+    out->n_columns = s->n_columns;
+    out->columns = arena_zalloc(mem, (s->n_columns + 1) * sizeof *out->columns);
+    for (size_t i = 0; i < s->n_columns && st == ST_OK; i++) {
+        buf_reset(&value);
+        put_column(&value, &s->columns[i]);
+        out->columns[i].column = s->columns[i].column;
+        st = get_column(buf_bytes(&value), mem, &out->columns[i], err);
+    }
+    buf_fini(&value);
+    return st;
+}
+
 /* Reads */
 
 /* Calls fn for all keys that begin with the prefix, which becomes their end. */

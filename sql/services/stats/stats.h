@@ -62,5 +62,8 @@ enum status stats_each(struct txn *t, void (*fn)(void *arg, const struct table_s
 /* The columns of out->table. XX001 */
 enum status stats_get_columns(struct txn *t, struct arena *mem, struct table_stats *out,
                               struct err *err) MRD_CHECKED;
+/* Gives `out` the columns of `s` in the form in which a read would return them. */
+enum status stats_copy_columns(const struct table_stats *s, struct arena *mem,
+                               struct table_stats *out, struct err *err) MRD_CHECKED;
 
 #endif

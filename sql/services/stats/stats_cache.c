@@ -166,6 +166,12 @@ out:
     return st;
 }
 
+static void forget_changes(struct stats_cache *c, uint32_t table)
+{
+    __atomic_store_n(&c->written[table % WRITTEN_SLOTS], 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&c->inserted[table % WRITTEN_SLOTS], 0, __ATOMIC_RELAXED);
+}
+
 static void take_over(struct refresh *r)
 {
     struct stats_cache *c = r->c;
@@ -174,12 +180,9 @@ static void take_over(struct refresh *r)
 
     for (size_t i = 0; i < r->n; i++) {
         const struct table_stats *known = stats_cache_get(c, r->tables[i]->table);
-        size_t slot = r->tables[i]->table % WRITTEN_SLOTS;
 
-        if (known != r->tables[i]) {
-            __atomic_store_n(&c->written[slot], 0, __ATOMIC_RELAXED);
-            __atomic_store_n(&c->inserted[slot], 0, __ATOMIC_RELAXED);
-        }
+        if (known != r->tables[i])
+            forget_changes(c, r->tables[i]->table);
         stats_unref(known);
     }
     pthread_mutex_lock(&c->mu);
@@ -206,6 +209,42 @@ enum status stats_cache_refresh(struct stats_cache *c, const struct txn_patience
     else
         free_tables(r.tables, r.n);
     pthread_mutex_unlock(&c->refresh);
+    return st;
+}
+
+/* Returns the statistics that the new ones have replaced, or NULL. */
+static struct table_stats *replace_locked(struct stats_cache *c, struct table_stats *s_take)
+{
+    size_t i = place_of(c->tables, c->n, s_take->table);
+    struct table_stats *old = NULL;
+
+    if (i < c->n && c->tables[i]->table == s_take->table) {
+        old = c->tables[i];
+    } else {
+        c->tables = xrealloc(c->tables, (c->n + 1) * sizeof(struct table_stats *));
+        memmove(c->tables + i + 1, c->tables + i, (c->n++ - i) * sizeof(struct table_stats *));
+    }
+    c->tables[i] = s_take;
+    return old;
+}
+
+/* It waits for a refresh that is under way, which could bring back the earlier statistics. If
+ * another ANALYZE has overtaken the caller's, the next refresh corrects that. */
+enum status stats_cache_put(struct stats_cache *c, const struct table_stats *s, struct err *err)
+{
+    struct table_stats *copy = new_table(s);
+    enum status st;
+
+    TRY(stats_copy_columns(s, copy->mem, copy, err));
+    pthread_mutex_lock(&c->refresh);
+    forget_changes(c, s->table);
+    pthread_mutex_lock(&c->mu);
+    copy = replace_locked(c, copy);
+    pthread_mutex_unlock(&c->mu);
+    __atomic_add_fetch(&c->version, 1, __ATOMIC_RELEASE);
+    pthread_mutex_unlock(&c->refresh);
+out:
+    stats_unref(copy);
     return st;
 }
 

@@ -1,8 +1,9 @@
 /*
  * stats_cache.h - the statistics of all tables, as a node has read them last; and which tables have changed much since.
  *
- * A statement that is planned takes what is there, and never waits for a read: stats_cache_refresh() is called after an ANALYZE, and now
- * and then for those of other nodes. Thread: any.
+ * A statement that is planned takes what is there, and never waits for a read. ANALYZE puts its
+ * results here, and stats_cache_refresh() is called now and then for those of other nodes.
+ * Thread: any.
  */
 #ifndef MRD_SQL_STATS_CACHE_H
 #define MRD_SQL_STATS_CACHE_H
@@ -17,6 +18,9 @@ void stats_cache_free(struct stats_cache *c); /* NULL is fine */
 /* Reads what has changed since the last time. */
 enum status stats_cache_refresh(struct stats_cache *c, const struct txn_patience *how,
                                 struct err *err) MRD_CHECKED;
+/* Takes a copy of statistics of all of a table's columns, which the caller has just stored. */
+enum status stats_cache_put(struct stats_cache *c, const struct table_stats *s,
+                            struct err *err) MRD_CHECKED;
 /* Another number whenever any statistics are others: plans that rest on them are made anew. */
 uint64_t stats_cache_version(const struct stats_cache *c);
 /* A reference, for stats_unref(); NULL: there are none. */
