@@ -1,6 +1,5 @@
 #include <stdlib.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/admission.h"
 #include "base/check.h"
@@ -468,13 +467,16 @@ static void make_metrics(struct txn_space *s)
                                      "the catalog tablet has no leader.");
 }
 
+static unsigned count_threads(unsigned min, unsigned max)
+{
+    unsigned n = admission_count_cpus();
+
+    return n < min ? min : n > max ? max : n;
+}
+
 static void start_scan_threads(struct txn_space *s)
 {
-    long n = sysconf(_SC_NPROCESSORS_ONLN);
-
-    s->n_scan_threads = n < SPACE_SCAN_THREADS_MIN   ? SPACE_SCAN_THREADS_MIN
-                        : n > SPACE_SCAN_THREADS_MAX ? SPACE_SCAN_THREADS_MAX
-                                                     : (unsigned)n;
+    s->n_scan_threads = count_threads(SPACE_SCAN_THREADS_MIN, SPACE_SCAN_THREADS_MAX);
     s->lane_pool = pool_new(SPACE_LANE_THREADS);
     s->reducer_pool = pool_new(s->n_scan_threads);
 }
@@ -516,7 +518,7 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     routes_init(&s->routes, opts->store, opts->node, opts->metrics);
     group_stay_awake(group); /* a read at the leader sends no message, however long nobody read */
     s->admission = s->o.hand == NULL ? admission_new(opts->metrics) : NULL;
-    s->pool = pool_new(s->o.hand == NULL ? SPACE_THREADS : 0);
+    s->pool = pool_new(s->o.hand == NULL ? count_threads(SPACE_THREADS_MIN, SPACE_THREADS_MAX) : 0);
     if (s->o.hand == NULL && s->o.reducers != NULL)
         start_scan_threads(s);
     service_init(&s->service, s);

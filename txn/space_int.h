@@ -27,7 +27,8 @@
 #include "txn/txn_step.h"
 
 enum {
-    SPACE_THREADS = 4,
+    SPACE_THREADS_MIN = 4, /* serve other nodes; there is one for each core */
+    SPACE_THREADS_MAX = 32,
     SPACE_LANE_THREADS = 8,     /* read ahead for the scans of this gateway */
     SPACE_SCAN_THREADS_MIN = 2, /* space.n_scan_threads */
     SPACE_SCAN_THREADS_MAX = 8,

@@ -452,7 +452,7 @@ void space_stirred(struct world *w, struct sim_node *n)
         n->dozes = false;
         sim_event(w, w->now + NS_PER_US, EV_TICK, n->id, ++n->tick, 0, NULL);
     }
-    if (!n->task_due && n->n_serving < SPACE_THREADS && txn_step_has_task(n->space)) {
+    if (!n->task_due && n->n_serving < SPACE_THREADS_MIN && txn_step_has_task(n->space)) {
         n->task_due = true;
         n->n_serving++;
         fiber_start(w, n, run_tasks, n);
