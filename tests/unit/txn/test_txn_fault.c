@@ -504,6 +504,42 @@ static void answer_lost_commit_is_asked_for(void **state)
     txn_free(t);
 }
 
+static int64_t calls_of(size_t node)
+{
+    return metric_get(
+        metrics_counter(w.node[node].metrics, "meridian_txn_remote_requests_total", ""));
+}
+
+/* An earlier copy may still be on its way, so the abort counts only once the tablet has it. */
+static void refusal_of_a_repeated_commit_is_made_final(void **state)
+{
+    size_t leader = world_leader(&w), other = (leader + 1) % WORLD_NODES;
+    struct leader *l = world_space(&w, leader)->system;
+    struct txn *t = begin_rw(world_space(&w, other));
+    struct committing c;
+    struct txn_id id;
+    int64_t before;
+    tstamp ts;
+
+    (void)state;
+    assert_reads(t, "late", TXN_LOCK_EXCLUSIVE, "-");
+    assert_int_equal(put_str(t, "late", "x"), ST_OK);
+    id = t->id;
+    leader_rollback(l, id);
+    before = calls_of(other);
+    rpc_set_fault(w.node[other].rpc, w.node[leader].id, &(struct rpc_fault){.drop = 1});
+    start_commit(&c, t);
+    while (calls_of(other) < before + 2 && !atomic_load(&c.ended))
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    rpc_set_fault(w.node[other].rpc, w.node[leader].id, &(struct rpc_fault){0});
+    pthread_join(c.thread, NULL);
+    assert_int_equal(c.st, ST_ABORT);
+    world_wait(nothing_in_flight, l, "the abort is applied");
+    assert_int_equal(tablet_outcome(group_tablet(leader_group(l)), id, &ts), ST_OK);
+    assert_int_equal(ts, 0);
+    txn_free(t);
+}
+
 /* A gateway whose clock is ahead reads in the leader's future: it waits for that itself, and no writer does. */
 static void read_ahead_waits_and_delays_no_writer(void **state)
 {
@@ -933,6 +969,7 @@ int main(void)
         WORLD_TEST(commit_left_and_given_up_tells_nobody),
         WORLD_TEST(commit_that_was_told_is_not_in_doubt),
         WORLD_TEST(answer_lost_commit_is_asked_for),
+        WORLD_TEST(refusal_of_a_repeated_commit_is_made_final),
         WORLD_TEST(read_ahead_waits_and_delays_no_writer),
         WORLD_TEST(gateway_lost_its_locks_are_given_up),
         WORLD_TEST(rollback_lost_is_said_again),
