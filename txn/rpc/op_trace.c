@@ -95,6 +95,8 @@ static void add_request(const struct op *op, const struct op_reply *r)
         remote[i].node = op->called;
         remote[i].request = i == 0 ? spans[0].request : 0;
         remote[i].depth = i == 0 ? 1 : 2;
+        if (op->repeated && remote[i].kind == SPAN_LEADER_WAIT) /* for the commit's first copy */
+            remote[i].kind = SPAN_REPLICATION;
     }
     trace_add(trace_of(op), spans, 1 + n);
 }
