@@ -510,6 +510,13 @@ static int64_t calls_of(size_t node)
         metrics_counter(w.node[node].metrics, "meridian_txn_remote_requests_total", ""));
 }
 
+static bool knows_the_route(void *arg)
+{
+    struct txn_space *s = arg;
+
+    return routes_find(&s->routes, bytes_of("late", 4), false, NULL).group != 0;
+}
+
 /* An earlier copy may still be on its way, so the abort counts only once the tablet has it. */
 static void refusal_of_a_repeated_commit_is_made_final(void **state)
 {
@@ -526,6 +533,7 @@ static void refusal_of_a_repeated_commit_is_made_final(void **state)
     assert_int_equal(put_str(t, "late", "x"), ST_OK);
     id = t->id;
     leader_rollback(l, id);
+    world_wait(knows_the_route, world_space(&w, other), "the commit is the gateway's only call");
     before = calls_of(other);
     rpc_set_fault(w.node[other].rpc, w.node[leader].id, &(struct rpc_fault){.drop = 1});
     start_commit(&c, t);
