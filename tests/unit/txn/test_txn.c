@@ -1,6 +1,7 @@
 #include "storage/mvcc/large_format.h"
 #include "txn/admin/admin.h"
 #include "txn/key_slack.h"
+#include "txn_committing.h"
 #include "txn_fixture.h"
 
 static struct txn_space *leader_space(void)
@@ -125,22 +126,6 @@ static void counter_many_clients_loses_no_update(void **state)
 }
 
 /* Conflicts. */
-
-struct committing {
-    pthread_t thread;
-    struct txn *t;
-    enum status st;
-    tstamp ts;
-    struct err err;
-};
-
-static void *commit_thread(void *arg)
-{
-    struct committing *c = arg;
-
-    c->st = txn_commit_wait(c->t, &c->ts, &c->err);
-    return NULL;
-}
 
 static void write_skew_one_is_aborted(void **state)
 {

@@ -1,5 +1,6 @@
 #include "txn/range/leader_int.h"
 
+#include "txn_committing.h"
 #include "txn_fixture.h"
 
 /*
@@ -160,14 +161,6 @@ static bool is_parked(void *arg)
     parked = l->events != NULL || stats.locks.waiting > 0;
     leader_unlock_mu(l);
     return parked || atomic_load(&x->ended);
-}
-
-static bool nothing_in_flight(void *arg)
-{
-    struct leader_stats stats;
-
-    leader_stats(arg, &stats);
-    return stats.in_flight == 0;
 }
 
 static void put_first(const char *key, const char *value)
