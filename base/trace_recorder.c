@@ -11,8 +11,9 @@
 #include "base/clock.h"
 
 enum {
-    IDLE_SPANS_MAX = 32,          /* room that is kept for the next statement */
-    MERGE_GAP_NS = 5 * NS_PER_MS, /* a wait that polls resumes within this time */
+    KEPT_MAX = TRACE_SPANS_MAX - 1, /* leaves room for the series */
+    IDLE_SPANS_MAX = 32,            /* room that is kept for the next statement */
+    MERGE_GAP_NS = 5 * NS_PER_MS,   /* a wait that polls resumes within this time */
 };
 
 struct trace_recorder {
@@ -23,6 +24,8 @@ struct trace_recorder {
         ARRAY_OF(struct trace_span)
     } spans;
     uint64_t n_dropped;
+    struct trace_span series; /* stands for the dropped requests, once it has a duration */
+    int64_t series_end_ns;    /* of the last of them */
 };
 
 _Thread_local struct trace_ref thread_trace;
@@ -58,6 +61,7 @@ static void begin_statement_locked(struct trace_recorder *r, uint64_t statement)
     r->statement = statement;
     r->spans.n = 0;
     r->n_dropped = 0;
+    r->series.duration_ns = 0;
 }
 
 static int by_value(const void *a, const void *b)
@@ -67,63 +71,54 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* A series of short requests is one request span without a peer. */
-static bool is_series(const struct trace_span *span)
+/* The series starts with its first request and lasts as long as all of them together, so that a
+ * statement that is slow because it makes hundreds of requests still shows where its time went.
+ * Time before `*io_counted_ns` has been counted for a request that ran in parallel. */
+static void add_to_series_locked(struct trace_recorder *r, const struct trace_span *request,
+                                 int64_t *io_counted_ns)
 {
-    return span->kind == SPAN_REQUEST && span->peer == 0;
-}
-
-/* Adds a request to the series, unless a pause longer than the request lies between them. */
-static bool join_series(struct trace_span *series, const struct trace_span *request)
-{
-    int64_t series_end_ns = series->start_ns + series->duration_ns;
+    struct trace_span *series = &r->series;
+    int64_t from_ns = request->start_ns > *io_counted_ns ? request->start_ns : *io_counted_ns;
     int64_t end_ns = request->start_ns + request->duration_ns;
 
-    if (request->start_ns - series_end_ns > request->duration_ns || end_ns < series->start_ns)
-        return false;
-    if (request->start_ns < series->start_ns)
-        series->start_ns = request->start_ns;
-    series->duration_ns = (end_ns > series_end_ns ? end_ns : series_end_ns) - series->start_ns;
+    if (end_ns <= from_ns)
+        return;
+    if (series->duration_ns == 0) {
+        *series = (struct trace_span){
+            .start_ns = from_ns, .kind = SPAN_REQUEST, .request = request->request};
+        r->series_end_ns = end_ns;
+    }
     if (series->request != request->request)
         series->request = 0;
-    return true;
-}
-
-/* Replaces short requests with series, so that a statement that is slow because it makes hundreds
- * of them still shows where its time went. The other short spans stay for the caller to drop. */
-static void form_series_locked(struct trace_recorder *r, int64_t short_ns)
-{
-    struct trace_span *series = NULL;
-
-    for (struct trace_span *span = r->spans.items; span < r->spans.items + r->spans.n; span++) {
-        if (span->kind != SPAN_REQUEST || (span->duration_ns > short_ns && !is_series(span)))
-            continue;
-        if (series != NULL && join_series(series, span)) {
-            span->duration_ns = 0;
-            continue;
-        }
-        *span = (struct trace_span){.start_ns = span->start_ns,
-                                    .duration_ns = span->duration_ns,
-                                    .kind = SPAN_REQUEST,
-                                    .request = span->request};
-        series = span;
-    }
+    if (from_ns < series->start_ns)
+        series->start_ns = from_ns;
+    if (end_ns > r->series_end_ns)
+        r->series_end_ns = end_ns;
+    series->duration_ns += end_ns - from_ns;
+    /* Parallel requests may make room at different times. */
+    if (series->duration_ns > r->series_end_ns - series->start_ns)
+        series->duration_ns = r->series_end_ns - series->start_ns;
+    *io_counted_ns = end_ns;
 }
 
 /* A child is never longer than its parent, so no span loses its parent. */
 static void drop_shorter_half_locked(struct trace_recorder *r)
 {
-    int64_t durations[TRACE_SPANS_MAX];
+    int64_t durations[TRACE_SPANS_MAX], counted_ns = INT64_MIN;
     size_t n = r->spans.n;
 
     for (size_t i = 0; i < n; i++)
         durations[i] = r->spans.items[i].duration_ns;
     qsort(durations, n, sizeof *durations, by_value);
-    form_series_locked(r, durations[n / 2]);
     r->spans.n = 0;
-    for (size_t i = 0; i < n; i++)
-        if (r->spans.items[i].duration_ns > durations[n / 2])
-            r->spans.items[r->spans.n++] = r->spans.items[i];
+    for (size_t i = 0; i < n; i++) {
+        const struct trace_span *span = &r->spans.items[i];
+
+        if (span->duration_ns > durations[n / 2])
+            r->spans.items[r->spans.n++] = *span;
+        else if (span->kind == SPAN_REQUEST && span->depth == 0)
+            add_to_series_locked(r, span, &counted_ns);
+    }
     r->n_dropped += n - r->spans.n;
 }
 
@@ -166,7 +161,7 @@ static void add_locked(struct trace_recorder *r, const struct trace_span *spans,
 {
     if (r->spans.n >= n && extend(&r->spans.items[r->spans.n - n], spans, n))
         return;
-    while (r->spans.n + n > TRACE_SPANS_MAX)
+    while (r->spans.n + n > KEPT_MAX)
         drop_shorter_half_locked(r);
     for (size_t i = 0; i < n; i++)
         *ARRAY_PUSH(&r->spans) = spans[i];
@@ -260,10 +255,14 @@ size_t trace_collect(struct trace_ref from, struct trace_span out[static TRACE_S
             start_ns = r->spans.items[i].start_ns;
         keys[i] = (struct sort_key){start_ns, i};
     }
+    *out_n_dropped = r->n_dropped;
+    if (r->series.duration_ns > 0) {
+        keys[n++] = (struct sort_key){r->series.start_ns, r->spans.n};
+        --*out_n_dropped; /* the series takes the place of its first request */
+    }
     qsort(keys, n, sizeof *keys, by_start);
     for (size_t i = 0; i < n; i++)
-        out[i] = r->spans.items[keys[i].index];
-    *out_n_dropped = r->n_dropped;
+        out[i] = keys[i].index < r->spans.n ? r->spans.items[keys[i].index] : r->series;
     pthread_mutex_unlock(&r->mu);
     return n;
 }

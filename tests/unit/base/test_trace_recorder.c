@@ -102,7 +102,8 @@ static void a_full_list_keeps_the_longest_spans_and_their_parents(void **state)
     n = collect(f);
     assert_in_range(n, 3, TRACE_SPANS_MAX);
     assert_int_equal(n + f->n_dropped, 3 * N);
-    for (size_t i = 0; i < n; i++) {
+    assert_int_equal(f->spans[0].peer, 0); /* the series of the others */
+    for (size_t i = 1; i < n; i++) {
         assert_true(f->spans[i].depth == 0 || f->spans[i - 1].depth == f->spans[i].depth - 1);
         n_long += f->spans[i].duration_ns > 500 * (int64_t)NS_PER_MS;
     }
@@ -129,6 +130,39 @@ static void many_short_requests_become_a_series(void **state)
     assert_in_range(covered_ns / NS_PER_MS, 30 * SERIAL, 31 * SERIAL);
 }
 
+static int64_t requests_ms(struct fixture *f)
+{
+    size_t n = collect(f);
+    int64_t ns = 0;
+
+    for (size_t i = 0; i < n; i++)
+        ns += f->spans[i].depth == 0 ? f->spans[i].duration_ns : 0;
+    return ns / NS_PER_MS;
+}
+
+static void a_series_has_the_time_of_its_requests_and_not_of_their_pauses(void **state)
+{
+    struct fixture *f = *state;
+
+    for (int64_t pause_ms = 0; pause_ms < 100; pause_ms += 20) {
+        f->ref.statement++;
+        for (int64_t i = 0; i < 1000; i++)
+            add_request(f->ref, (40 + pause_ms) * i, 30 + i * 7 % 10, SPAN_REPLICATION, 0);
+        assert_int_equal(requests_ms(f), 34500);
+    }
+}
+
+static void parallel_requests_count_once_in_a_series(void **state)
+{
+    struct fixture *f = *state;
+
+    for (int64_t i = 0; i < 1000; i++)
+        add_request(f->ref, 10, 30, SPAN_REPLICATION, 0);
+    collect(f);
+    for (size_t i = 0; i < TRACE_SPANS_MAX; i++)
+        assert_true(f->spans[i].duration_ns <= 30 * (int64_t)NS_PER_MS);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -139,6 +173,8 @@ int main(void)
         CASE(a_long_remote_lock_wait_is_one_request_for_each_holder),
         CASE(a_full_list_keeps_the_longest_spans_and_their_parents),
         CASE(many_short_requests_become_a_series),
+        CASE(a_series_has_the_time_of_its_requests_and_not_of_their_pauses),
+        CASE(parallel_requests_count_once_in_a_series),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
