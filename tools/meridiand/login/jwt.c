@@ -117,19 +117,24 @@ static bool has_unverified_email(const struct jwt_policy *policy, const struct t
            !json_is_true(verified) && !same_text(json_string_value(verified), "true");
 }
 
+static bool has_audience(const struct jwt_policy *policy, const struct token *t, struct arena *mem)
+{
+    struct name_list audiences = list_claim(t, "aud", mem);
+
+    for (size_t i = 0; i < audiences.n; i++)
+        if (strcmp(audiences.names[i], policy->audience) == 0)
+            return true;
+    return false;
+}
+
 /* Checks all but the signature, so that a token that is useless anyway causes no read of keys. */
 static const char *content_fault(const struct jwt_policy *policy, const struct token *t,
                                  struct arena *mem)
 {
-    struct name_list audiences = list_claim(t, "aud", mem);
-    bool is_for_us = false;
-
-    for (size_t i = 0; i < audiences.n; i++)
-        is_for_us |= strcmp(audiences.names[i], policy->audience) == 0;
     return algorithm_of(t) == NULL                                     ? "unsupported_algorithm"
            : json_object_get(t->header, "crit") != NULL                ? "unsupported_extension"
            : !same_text(text_member(t->claims, "iss"), policy->issuer) ? "wrong_issuer"
-           : !is_for_us                                                ? "wrong_audience"
+           : !has_audience(policy, t, mem)                             ? "wrong_audience"
            : name_of(policy, t, mem) == NULL                           ? "no_name"
            : has_unverified_email(policy, t)                           ? "unverified_email"
                                                                        : time_fault(t);
@@ -193,13 +198,15 @@ out:
     return st;
 }
 
-const char *jwt_claimed_name(const struct jwt_policy *policy, const char *token, struct arena *mem)
+const char *jwt_claimed_name(const struct jwt_policy *policy, const char *token, struct arena *mem,
+                             bool *out_has_audience)
 {
     const char *name = NULL;
     struct token t;
 
     if (token_parse(token, mem, &t) && same_text(text_member(t.claims, "iss"), policy->issuer))
         name = name_of(policy, &t, mem);
+    *out_has_audience = name != NULL && has_audience(policy, &t, mem);
     token_fini(&t);
     return name;
 }

@@ -25,6 +25,7 @@ enum status jwt_check(const struct jwt_policy *policy, const char *token, struct
 
 /* Returns the name in a token that claims to be from the policy's issuer, or NULL. Nothing is
  * verified. */
-const char *jwt_claimed_name(const struct jwt_policy *policy, const char *token, struct arena *mem);
+const char *jwt_claimed_name(const struct jwt_policy *policy, const char *token, struct arena *mem,
+                             bool *out_has_audience);
 
 #endif

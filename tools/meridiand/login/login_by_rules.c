@@ -383,17 +383,21 @@ enum status login_by_rules(struct logins *l, struct login_attempt *a, struct err
     return st;
 }
 
-static bool applies_to(struct logins *l, const struct login_rule *rule, struct login_attempt trial,
-                       const char *name)
+/* Returns true if rule `i` is the one that decides a login under this name. */
+static bool decides(struct logins *l, const struct login_rules *r, size_t i,
+                    struct login_attempt trial, const char *name)
 {
     struct check c;
     struct err err;
 
     trial.user = name;
-    check_init(&c, l, NULL, &trial);
+    check_init(&c, l, r, &trial);
     c.client.user = name;
     c.client.database = resolve_database(&c, trial.database);
-    return hba_match(&rule->hba, &c.client, &err) == ST_OK;
+    for (size_t earlier = 0; earlier < i; earlier++)
+        if (hba_match(&r->rules[earlier].hba, &c.client, &err) != ST_NOTFOUND)
+            return false;
+    return hba_match(&r->rules[i].hba, &c.client, &err) == ST_OK;
 }
 
 const char *login_name_in_token(struct logins *l, const struct login_attempt *a, const char *token)
@@ -403,11 +407,13 @@ const char *login_name_in_token(struct logins *l, const struct login_attempt *a,
     bool applies = false;
 
     for (size_t i = 0; !applies && i < r->n; i++) {
-        const struct login_rule *rule = &r->rules[i];
-        const char *name =
-            rule->hba.method == HBA_JWT ? jwt_claimed_name(&rule->jwt, token, a->mem) : NULL;
+        const char *name;
+        bool has_audience;
 
-        applies = name != NULL && applies_to(l, rule, *a, name);
+        if (r->rules[i].hba.method != HBA_JWT)
+            continue;
+        name = jwt_claimed_name(&r->rules[i].jwt, token, a->mem, &has_audience);
+        applies = has_audience && decides(l, r, i, *a, name);
         if (applies || chosen == NULL)
             chosen = name;
     }
