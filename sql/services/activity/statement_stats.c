@@ -10,7 +10,8 @@ enum {
     SHARDS = 16,
     SHARD_CHAINS = 256,
     SHARD_ENTRIES = STATEMENT_ENTRIES_MAX / SHARDS,
-    SHARD_OWNERS = 64 /* roles and databases in removed_gains */
+    SHARD_NAMED = 8,  /* rows in removed_named */
+    SHARD_OWNERS = 64 /* roles and databases in removed_others */
 };
 
 static const char OTHER_TEXT[] = "<other>";
@@ -29,7 +30,9 @@ struct shard {
     struct statement_entry *chains[SHARD_CHAINS];
     size_t n_entries, n_evictions;
     struct statement_counts evicted;
-    struct statement_rows removed_gains; /* not taken yet */
+    /* The gains of evicted and reset entries that have not been taken yet. */
+    struct statement_rows removed_named; /* the most important ones, which own their texts */
+    struct statement_rows removed_others;
 };
 
 struct statement_stats {
@@ -50,6 +53,13 @@ struct statement_stats *statement_stats_new(const struct activity_peers *peers)
     return all;
 }
 
+static void forget_removed_locked(struct shard *shard)
+{
+    for (size_t i = 0; i < shard->removed_named.n; i++)
+        free((char *)(uintptr_t)shard->removed_named.items[i].text);
+    shard->removed_named.n = shard->removed_others.n = 0;
+}
+
 void statement_stats_free(struct statement_stats *all)
 {
     if (all == NULL)
@@ -57,7 +67,9 @@ void statement_stats_free(struct statement_stats *all)
     ASSERT(all->recorders == NULL);
     statement_stats_reset(all, (struct statement_key){0});
     for (size_t i = 0; i < SHARDS; i++) {
-        ARRAY_FINI(&all->shards[i].removed_gains);
+        forget_removed_locked(&all->shards[i]);
+        ARRAY_FINI(&all->shards[i].removed_named);
+        ARRAY_FINI(&all->shards[i].removed_others);
         pthread_mutex_destroy(&all->shards[i].mu);
     }
     pthread_mutex_destroy(&all->mu);
@@ -95,6 +107,17 @@ void statement_rows_add_other(struct statement_rows *io, const struct statement_
         *ARRAY_PUSH(io) = (struct statement_row){owner, OTHER_TEXT, row->counts};
 }
 
+/* Failures come first, because a statement that fails at once takes no time. */
+int statement_row_by_importance(const void *a, const void *b)
+{
+    const struct statement_counts *x = &((const struct statement_row *)a)->counts;
+    const struct statement_counts *y = &((const struct statement_row *)b)->counts;
+
+    if ((x->errors > 0) != (y->errors > 0))
+        return x->errors > 0 ? -1 : 1;
+    return (x->total_ns < y->total_ns) - (x->total_ns > y->total_ns);
+}
+
 /* The table */
 
 static uint64_t hash_of(struct statement_key key)
@@ -130,13 +153,34 @@ static bool take_gain_locked(struct statement_entry *e, struct statement_row *ou
     return true;
 }
 
+static void keep_gain_locked(struct shard *shard, struct statement_row gain)
+{
+    struct statement_rows *named = &shard->removed_named;
+    struct statement_row *least = named->items;
+
+    if (named->n < SHARD_NAMED) {
+        *ARRAY_PUSH(named) = (struct statement_row){gain.key, xstrdup(gain.text), gain.counts};
+        return;
+    }
+    for (size_t i = 1; i < named->n; i++)
+        if (statement_row_by_importance(&named->items[i], least) > 0)
+            least = &named->items[i];
+    if (statement_row_by_importance(&gain, least) >= 0) {
+        statement_rows_add_other(&shard->removed_others, &gain, SHARD_OWNERS);
+        return;
+    }
+    statement_rows_add_other(&shard->removed_others, least, SHARD_OWNERS);
+    free((char *)(uintptr_t)least->text);
+    *least = (struct statement_row){gain.key, xstrdup(gain.text), gain.counts};
+}
+
 /* Sets the entry's counts to zero, but keeps their gain for statement_stats_take_gains(). */
 static void clear_locked(struct shard *shard, struct statement_entry *e)
 {
     struct statement_row gain;
 
     if (take_gain_locked(e, &gain))
-        statement_rows_add_other(&shard->removed_gains, &gain, SHARD_OWNERS);
+        keep_gain_locked(shard, gain);
     e->row.counts = e->taken = (struct statement_counts){0};
 }
 
@@ -315,9 +359,11 @@ void statement_stats_take_gains(struct statement_stats *all,
             for (struct statement_entry *e = shard->chains[i]; e != NULL; e = e->next)
                 if (take_gain_locked(e, &gain))
                     fn(arg, &gain);
-        for (size_t i = 0; i < shard->removed_gains.n; i++)
-            fn(arg, &shard->removed_gains.items[i]);
-        shard->removed_gains.n = 0;
+        for (size_t i = 0; i < shard->removed_named.n; i++)
+            fn(arg, &shard->removed_named.items[i]);
+        for (size_t i = 0; i < shard->removed_others.n; i++)
+            fn(arg, &shard->removed_others.items[i]);
+        forget_removed_locked(shard);
         pthread_mutex_unlock(&shard->mu);
     }
 }

@@ -84,13 +84,15 @@ struct statement_rows {
  * Beyond `owners_max` such rows, it adds them to one with a zero key. */
 void statement_rows_add_other(struct statement_rows *io, const struct statement_row *row,
                               size_t owners_max);
+/* Compares two rows for qsort(). The more important one comes first. */
+int statement_row_by_importance(const void *a, const void *b);
 
 /* Calls fn for each entry with calls, under a lock. The row is borrowed for the call. */
 void statement_stats_each(struct statement_stats *all,
                           void (*fn)(void *arg, const struct statement_row *row), void *arg);
 /* The same for what has been counted since the last call, so only one reader may use it. Entries
- * that were evicted or reset meanwhile are added up for each role and database, with fingerprint 0.
- * A key may come more than once. */
+ * that were evicted or reset meanwhile come too, but the less important of them are added up for
+ * each role and database, with fingerprint 0. A key may come more than once. */
 void statement_stats_take_gains(struct statement_stats *all,
                                 void (*fn)(void *arg, const struct statement_row *row), void *arg);
 /* Discards the counts of matching entries. A zero field of `which` matches everything. */

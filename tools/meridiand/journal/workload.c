@@ -47,22 +47,11 @@ static void add_gain(void *arg, const struct statement_row *row)
             (struct statement_row){row->key, arena_strdup(&g->mem, row->text), row->counts};
 }
 
-/* Failures come first, because a statement that fails at once takes no time. */
-static int by_importance(const void *a, const void *b)
-{
-    const struct statement_counts *x = &((const struct statement_row *)a)->counts;
-    const struct statement_counts *y = &((const struct statement_row *)b)->counts;
-
-    if ((x->errors > 0) != (y->errors > 0))
-        return x->errors > 0 ? -1 : 1;
-    return (x->total_ns < y->total_ns) - (x->total_ns > y->total_ns);
-}
-
 static void keep_most_important(struct gains *g)
 {
     if (g->named.n <= WORKLOAD_STATEMENTS_MAX)
         return;
-    qsort(g->named.items, g->named.n, sizeof *g->named.items, by_importance);
+    qsort(g->named.items, g->named.n, sizeof *g->named.items, statement_row_by_importance);
     for (size_t i = WORKLOAD_STATEMENTS_MAX; i < g->named.n; i++)
         statement_rows_add_other(&g->others, &g->named.items[i], WORKLOAD_ROLES_MAX);
     g->named.n = WORKLOAD_STATEMENTS_MAX;
