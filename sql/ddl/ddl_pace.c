@@ -3,12 +3,12 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
+#include "txn/admin/distance.h"
 
 enum {
     QUICK_MS = 10,
     SMALL_BYTES = 160 * 1024, /* from 256 KiB on a transaction writes intents first (T20) */
     STEP_ROWS = 50,
-    DISTANT_MS = 5,           /* the shortest round trip that counts as distance */
     DISTANT_ROUND_TRIPS = 12, /* a chunk takes up to so many, whatever its size */
     DISTANT_ROWS_PER_MS = 40, /* of a round trip: applying them takes a fraction of that */
     DISTANT_BYTES = 1024 * 1024
@@ -17,8 +17,7 @@ enum {
 /* A chunk that is quicker than one round trip has not crossed the distance. */
 static bool is_bound_by_distance(int64_t took_ns, int64_t rtt_ns)
 {
-    return rtt_ns >= DISTANT_MS * (int64_t)NS_PER_MS && took_ns >= rtt_ns &&
-           took_ns < DISTANT_ROUND_TRIPS * rtt_ns;
+    return rtt_ns >= TXN_DISTANT_NS && took_ns >= rtt_ns && took_ns < DISTANT_ROUND_TRIPS * rtt_ns;
 }
 
 static uint32_t pace_over_distance(uint32_t n_rows, size_t n_bytes, int64_t rtt_ns)

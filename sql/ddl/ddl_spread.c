@@ -3,6 +3,8 @@
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_int.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/distance.h"
+#include "txn/admin/shown.h"
 
 /* The checks of an exclusion constraint lock wide spans of its index, so pieces that fill one would
  * only wait for each other. */
@@ -13,6 +15,12 @@ static bool fills_exclusion(const struct table *t)
             (t->indexes[i].state != INDEX_PUBLIC || t->rewrite.column != 0))
             return true;
     return false;
+}
+
+/* From here, each transaction of the job would take several round trips more than at the leader. */
+static bool is_led_far_away(const struct txn_space *space, const struct txn_tablet *tablet)
+{
+    return txn_farthest_rtt_ns(space) >= TXN_DISTANT_NS && tablet->leader != txn_node(space);
 }
 
 static enum status is_worth_spreading(const struct ddl_env *env, struct job_slice *s,
@@ -26,7 +34,7 @@ static enum status is_worth_spreading(const struct ddl_env *env, struct job_slic
     enum status st;
 
     TRY(txn_tablet_at(env->space, keys.start, &how, s->mem, &first, err));
-    if (key_end_below(first.end, keys.end))
+    if (key_end_below(first.end, keys.end) || is_led_far_away(env->space, &first))
         TRY(ddl_has_rows(&limited, t, DDL_LARGE_TABLE_ROWS, out, err));
 out:
     return st;

@@ -124,6 +124,14 @@ proc cluster::delay_messages {round_trip_ms} {
     }
 }
 
+# Waits until node I counts with the delay, which it measures by its first pings.
+proc cluster::wait_distance {i} {
+    wait "node $i to know the distance" 60000 {
+        set json [cluster::sql $i {EXPLAIN (FORMAT JSON) CREATE TABLE never_made (k int)}]
+        expr {[regexp {"Estimated Time": (\d+)} $json -> ms] && $ms >= 60}
+    }
+}
+
 # Returns when every connection of the pool has written. The pool ends with its standard input.
 proc cluster::start_idle_pool {size} {
     variable s

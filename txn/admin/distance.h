@@ -9,6 +9,8 @@
 
 struct txn_space;
 
+enum { TXN_DISTANT_NS = 5000000 }; /* the shortest round trip that counts as distance */
+
 /* Returns the smoothed round-trip time to the farthest node, or 0 if none is known. */
 int64_t txn_farthest_rtt_ns(const struct txn_space *s);
 

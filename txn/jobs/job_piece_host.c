@@ -15,7 +15,6 @@ enum {
     LEASE_S = 10,     /* of a piece, from its last assignment */
     CANCEL_POLL_MS = 20,
     /* Across such a distance a piece mostly waits for its commits, so more run at once. */
-    DISTANT_MS = 5,
     DISTANT_FACTOR = 4
 };
 
@@ -150,7 +149,7 @@ static bool has_room_locked(const struct jobs *j, const struct assignment *a)
     const struct piece_host *h = j->piece_host;
     size_t limit = (admission_count_cpus() + 1) / 2, n_all = 0, n_own = 0;
 
-    if (txn_farthest_rtt_ns(j->o.space) >= DISTANT_MS * (int64_t)NS_PER_MS)
+    if (txn_farthest_rtt_ns(j->o.space) >= TXN_DISTANT_NS)
         limit *= DISTANT_FACTOR;
     for (size_t i = 0; i < h->n; i++) {
         bool runs = !atomic_load(&h->items[i]->task->over);
