@@ -30,7 +30,12 @@ static const struct rates in_transaction = {550, 0.5, 2000, 5800, 1500, 22, 25};
 static const struct rates in_job = {350, 0.8, 2500, 4000, 2200, 25, 45};
 
 enum { COMMIT_MS = 1, JOB_MS = 3 }; /* apart from any rows */
-enum { COMMIT_ROUND_TRIPS = 12, TABLET_ROUND_TRIPS = 2 };
+enum {
+    COMMIT_ROUND_TRIPS = 12,
+    TABLET_ROUND_TRIPS = 2,
+    PARTITION_ROUND_TRIPS = 5, /* of a further partition's pass in the same transaction */
+    ROWS_PER_ROUND_TRIP = 2000 /* that are written */
+};
 
 /* Sizes */
 
@@ -178,19 +183,24 @@ static enum status add_distance(const struct change *c, const struct table *t,
 {
     const struct txn_patience how = ddl_patience(c->env);
     const struct rates *r = io->by_job ? &in_job : &in_transaction;
-    int64_t rtt_ns = c->env->dry_run->rtt_ns;
+    const struct dry_run *d = c->env->dry_run;
+    bool is_further_partition = t->partition_of != 0 && d->passes.n > 0 && !io->by_job;
+    int64_t n_round_trips = is_further_partition ? PARTITION_ROUND_TRIPS : r->round_trips;
     struct buf start = {0}, end = {0};
     struct txn_tablets tablets;
     struct arena mem;
     enum status st;
 
-    if (rtt_ns == 0 || catalog_is_temp(t->id))
+    if (d->rtt_ns == 0 || catalog_is_temp(t->id))
         return ST_OK;
     arena_init(&mem, 0);
     row_put_range(&start, &end, t, &t->indexes[0]);
     TRY(txn_tablets_in(c->env->space, (struct key_span){buf_bytes(&start), buf_bytes(&end)}, &how,
                        &mem, &tablets, err));
-    io->work_ns += (r->round_trips + TABLET_ROUND_TRIPS * (int64_t)tablets.n) * rtt_ns;
+    n_round_trips += TABLET_ROUND_TRIPS * (int64_t)tablets.n;
+    if (io->work != ROWS_VALIDATED)
+        n_round_trips += (int64_t)(io->n_rows / ROWS_PER_ROUND_TRIP);
+    io->work_ns += n_round_trips * d->rtt_ns;
 out:
     arena_fini(&mem);
     buf_fini(&start);
