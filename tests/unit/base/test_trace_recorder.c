@@ -103,6 +103,7 @@ static void a_full_list_keeps_the_longest_spans_and_their_parents(void **state)
     assert_in_range(n, 3, TRACE_SPANS_MAX);
     assert_int_equal(n + f->n_dropped, 3 * N);
     assert_int_equal(f->spans[0].peer, 0); /* the series of the others */
+    assert_int_equal(f->spans[0].depth, 0);
     for (size_t i = 1; i < n; i++) {
         assert_true(f->spans[i].depth == 0 || f->spans[i - 1].depth == f->spans[i].depth - 1);
         n_long += f->spans[i].duration_ns > 500 * (int64_t)NS_PER_MS;
