@@ -87,7 +87,7 @@ static enum comparison use_of(const struct func *op)
     return op->cmp == CMP_EQ || op->cmp == CMP_NE ? FOR_EQUALITY : FOR_ORDER;
 }
 
-/* Returns the value with another collator, or with none. Evaluating the cast costs nothing. */
+/* Returns the value with another collator, or with none. The cast only checks its length. */
 static struct bx *with_collator(struct binder *b, struct bx *e, unsigned collator)
 {
     /* It is from no type, so the planner never takes its result for the column itself. */
@@ -98,7 +98,7 @@ static struct bx *with_collator(struct binder *b, struct bx *e, unsigned collato
         return e;
     cast = bx_new(b, BX_CAST, type_collated(e->type, collator), e->pos);
     cast->decl = e->decl;
-    if (e->kind == BX_CONST && e->stands_for == NULL) {
+    if (e->kind == BX_CONST && e->stands_for == NULL && !collated_needs_check(&e->konst)) {
         cast->kind = BX_CONST;
         cast->konst = e->konst;
         cast->konst.type = cast->type;

@@ -140,6 +140,17 @@ static const struct datum *with_collators(struct node *n, const struct datum *ro
     return n->setop.row;
 }
 
+static enum status check_collated(const struct node *n, const struct datum *row, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < n->plan->setop.n; i++) {
+        if (type_collator(row[i].type) != 0)
+            st = collated_check(n->run->o.env, &row[i], err);
+    }
+    return st;
+}
+
 enum status setop_next(struct node *n, struct err *err)
 {
     const struct datum *row = NULL;
@@ -163,8 +174,10 @@ enum status setop_next(struct node *n, struct err *err)
         }
         TRY(st);
         wanted = n->plan->setop.op == SETOP_UNION && n->plan->setop.all;
-        if (n->plan->setop.collators != NULL)
+        if (n->plan->setop.collators != NULL) {
             row = with_collators(n, row, n->plan->setop.collators);
+            TRY(check_collated(n, row, err));
+        }
         if (!wanted)
             TRY(take_row(n, row, counted, &wanted, err));
     }

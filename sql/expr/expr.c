@@ -366,7 +366,7 @@ static enum status eval_cast(const struct bx *e, const struct eval *ev, struct d
     if (e->cast.cast->relabel || v.null) {
         *out = v;
         out->type = e->type;
-        return ST_OK;
+        return type_collator(e->type) != 0 ? collated_check(ev->env, out, err) : ST_OK;
     }
     st = cast_run_to(e->type, e->cast.cast, ev->env, &v, ev->mem, out, err);
     return st == ST_OK ? check_call(ev, &v, 1, out, err) : st;

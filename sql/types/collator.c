@@ -7,16 +7,20 @@
 #include <unicode/ucol.h>
 #include <unicode/uiter.h>
 #include <unicode/uloc.h>
+#include <unicode/unorm2.h>
 #include <unicode/ustring.h>
 #include <xxhash.h>
 
 #include "base/check.h"
 #include "sql/limits_work.h"
+#include "sql/types/array.h"
 
 enum {
     REPLACEMENT_CHARACTER = 0xfffd,
     GRAPHEME_JOINER = 0x034f, /* collations ignore it, but no mark is moved across it */
     FIRST_MARK = 0x0300,
+    ASCII_MAX = 0x7f,
+    DECOMPOSED_MAX = 32, /* UTF-16 units; Unicode promises at most 18 */
     MARKS_MAX = 64, /* in a row */
     BUCKETS = 4096,
     SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
@@ -215,6 +219,56 @@ struct bytes collator_in_case(unsigned collator, struct bytes text, enum text_ca
 }
 
 /* Order */
+
+/* Adds the text's length in NFKD, which is about the number of ICU's weights for it. */
+static enum status count_decomposed(const struct func_env *env, struct bytes text, uint64_t *io_n,
+                                    struct err *err)
+{
+    UErrorCode why = U_ZERO_ERROR;
+    const UNormalizer2 *nfkd = unorm2_getNFKDInstance(&why);
+    enum status st = ST_OK;
+
+    ASSERT(U_SUCCESS(why));
+    for (size_t at = 0; at < text.len && *io_n <= COLLATED_CHARS_MAX; at += utf8_step(text, at)) {
+        UChar parts[DECOMPOSED_MAX];
+        int32_t n = -1;
+
+        why = U_ZERO_ERROR;
+        if (text.ptr[at] > ASCII_MAX)
+            n = unorm2_getDecomposition(nfkd, (UChar32)utf8_get(text, at), parts, DECOMPOSED_MAX,
+                                        &why);
+        TRY(limit_work(env, io_n, n > 0 ? (uint64_t)u_countChar32(parts, n) : 1, err));
+    }
+out:
+    return st;
+}
+
+enum status collated_check(const struct func_env *env, const struct datum *d, struct err *err)
+{
+    struct array_iter items;
+    struct datum item;
+    enum status st = ST_OK;
+    uint64_t n = 0;
+
+    if (!collated_needs_check(d))
+        return ST_OK;
+    if (type_is_array(d->type)) {
+        array_open(d, &items);
+        while (array_next(&items, NULL, &item))
+            TRY(count_decomposed(env, item.null ? (struct bytes){0} : item.s, &n, err));
+    } else {
+        TRY(count_decomposed(env, d->s, &n, err));
+    }
+    if (n <= COLLATED_CHARS_MAX)
+        goto out;
+    (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                  "an ICU collation cannot compare a value of more than %d characters",
+                  COLLATED_CHARS_MAX);
+    st = err_hint(err, "Characters count as they are decomposed in NFKD. Compare the start of the "
+                       "text with left(), or use COLLATE \"C\".");
+out:
+    return st;
+}
 
 static bool continues_marks(UChar32 c)
 {

@@ -14,13 +14,16 @@
 
 #include "base/keycodec.h"
 #include "sql/types/datum.h"
+#include "sql/types/env.h"
 #include "sql/types/utf8.h"
 
 enum {
     COLLATORS_MAX = 65536,
     COLLATORS_CHARGED_MAX = 49152, /* the rest is kept for built-in collations and for indexes */
     COLLATORS_PER_ROLE = 256,
-    COLLATOR_LOCALE_MAX = 150
+    COLLATOR_LOCALE_MAX = 150,
+    COLLATED_CHARS_MAX = 16 * 1024 * 1024, /* of one value, after decomposition */
+    COLLATED_CHARS_PER_BYTE = 6            /* at most: U+FDFA has 3 bytes and decomposes into 18 */
 };
 
 #define COLLATOR_UNCHARGED UINT32_MAX
@@ -72,6 +75,17 @@ static inline struct datum datum_collated(struct datum value, unsigned collator)
         value.type = type_collated(value.type, collator);
     return value;
 }
+
+/* Returns false if a value of a collatable type is too short to fail collated_check(). */
+static inline bool collated_needs_check(const struct datum *d)
+{
+    return !d->null && d->s.len > COLLATED_CHARS_MAX / COLLATED_CHARS_PER_BYTE;
+}
+
+/* A comparison can neither fail nor be stopped, and ICU keeps 8 bytes for each character that it
+ * has passed. So a value is checked when it gets a collator: 54000 above COLLATED_CHARS_MAX. */
+enum status collated_check(const struct func_env *env, const struct datum *d,
+                           struct err *err) MRD_CHECKED;
 
 /* The operations of type_ops for strings whose type has a collator. A key may be cut after 64 kB.
  * It then fits no index, and still compares correctly with every key that does. */
