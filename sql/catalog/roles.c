@@ -180,9 +180,12 @@ static void reach(struct reached *r, uint32_t id)
     r->ids[r->n++] = id;
 }
 
+/* A check of privileges does not note the groups on its way. A schema change would lock them, and
+ * so hold off their DROP ROLE although it stores no reference to them. */
 static bool reaches(const struct catalog *c, uint32_t id, uint32_t of, bool by_rights)
 {
     const struct object *o = roles_by_id(c, id);
+    struct uses *watching;
     struct reached r = {0};
     bool found = id == of;
 
@@ -194,6 +197,7 @@ static bool reaches(const struct catalog *c, uint32_t id, uint32_t of, bool by_r
     }
     if (found || o == NULL || o->role->n_of == 0)
         return found;
+    watching = by_rights && c->watch != NULL ? watch_into(c->watch, NULL) : NULL;
     r.ids = xmalloc((c->n_objects + N_BUILT_IN) * sizeof *r.ids);
     reach(&r, id);
     for (size_t at = 0; !found && at < r.n; at++) {
@@ -205,6 +209,8 @@ static bool reaches(const struct catalog *c, uint32_t id, uint32_t of, bool by_r
                 reach(&r, o->role->of[i].role);
     }
     free(r.ids);
+    if (watching != NULL)
+        watch_into(c->watch, watching);
     return found;
 }
 

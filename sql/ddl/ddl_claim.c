@@ -282,9 +282,23 @@ static void take_twins(struct change *c, const struct catalog *all, struct uses 
     *io_writes = twins;
 }
 
+/* Of what DROP ROLE writes, the members remain, and only lose privileges. */
+static void take_twins_of_members(struct change *c, const struct catalog_writes *w,
+                                  struct uses *io_writes)
+{
+    uses_clear(io_writes);
+    for (size_t i = 0; i < w->n; i++) {
+        uint32_t id = w->items[i].id;
+
+        uses_add(&c->claims->seen, id);
+        uses_add(io_writes, w->items[i].gone ? id : twin_of(c, id));
+    }
+}
+
 enum status ddl_claim_all(struct change *c, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);
+    const struct stmt *s = c->env->stmt;
     struct uses changed = {.lists = true};
     struct catalog_writes w;
     uint32_t database;
@@ -296,9 +310,11 @@ enum status ddl_claim_all(struct change *c, struct err *err)
     if (changed.all && c->env->dry_run != NULL)
         dry_run_note(c->env->dry_run, "All statements pause while the change commits.");
     TRY(find_database(c, all, &w, &database, err));
-    if (changes_only_rights(c->env->stmt))
+    if (changes_only_rights(s))
         take_twins(c, all, &changed);
-    TRY(claim(c, &changed, changes_only_rights(c->env->stmt), database, err));
+    else if (s != NULL && s->kind == STMT_ROLE && s->role->act == ROLE_DROP)
+        take_twins_of_members(c, &w, &changed);
+    TRY(claim(c, &changed, changes_only_rights(s), database, err));
 out:
     uses_fini(&changed);
     catalog_unref(all);
