@@ -22,7 +22,8 @@ enum probe_to {
     PROBE_GATEWAY, /* of `whom`, which knows the group */
     PROBE_VICTIM,  /* its gateway: there is a circle */
     PROBE_ORIGIN,  /* its gateway: it gives up instead of the victim, if it waits for a table */
-    PROBE_QUEUE    /* as PROBE_GATEWAY, from one who waits only for the last barrier of `whom` */
+    PROBE_QUEUE,   /* as PROBE_GATEWAY, from one who waits only for the last barrier of `whom` */
+    PROBE_HOLDER   /* likewise, from a barrier that was told of a table lock of `whom` */
 };
 
 struct probe {
@@ -74,7 +75,7 @@ static bool get(struct bytes in, struct probe *out)
     by = wire_get_id(&rd);
     conflict_set(&out->of.lost, by, rd_bytes(&rd));
     out->search = rd_left(&rd) > 0 ? rd_u32(&rd) : 0;
-    return !rd.bad && out->to <= PROBE_QUEUE;
+    return !rd.bad && out->to <= PROBE_HOLDER;
 }
 
 static void send(struct txn_space *s, node_id to, const struct probe *p)
@@ -239,6 +240,24 @@ static void follow_queue(struct txn_space *s, struct probe p, struct probes *que
     *ARRAY_PUSH(queue) = p;
 }
 
+static bool is_waiting(struct txn_space *s, struct txn_id id)
+{
+    struct table_waiter w;
+    group_id group;
+
+    return table_wait_find(s, id, &w) || find_wait(s, id, &group) != 0 || find_side_wait(s, &id);
+}
+
+/* The barrier's owner may not have heard yet that the lock was lent (T43). A transaction lends
+ * before it shows its wait, so the lock is looked at second. */
+static void follow_holder(struct txn_space *s, struct probe p, struct probes *queue)
+{
+    if (!is_waiting(s, p.of.whom) || !barriers_await(s, p.of.whom))
+        return;
+    p.to = txn_id_eq(p.of.whom, p.of.origin) ? PROBE_VICTIM : PROBE_GATEWAY;
+    *ARRAY_PUSH(queue) = p;
+}
+
 /* Passes the probe on if its transaction waits for a table. */
 static bool follow_table_wait(struct txn_space *s, struct probe p, struct probes *queue)
 {
@@ -250,8 +269,10 @@ static bool follow_table_wait(struct txn_space *s, struct probe p, struct probes
         return true;
     consider_as_victim(&p, w.age);
     for (size_t i = 0; i < w.blockers.n; i++) {
+        enum probe_to to_holder = w.blockers.are_barriers ? PROBE_GATEWAY : PROBE_HOLDER;
+
         p.of.whom = w.blockers.ids[i];
-        pass_to_blocker(p, (w.blockers.holders >> i & 1) != 0 ? PROBE_GATEWAY : PROBE_QUEUE, queue);
+        pass_to_blocker(p, (w.blockers.holders >> i & 1) != 0 ? to_holder : PROBE_QUEUE, queue);
     }
     return true;
 }
@@ -275,7 +296,7 @@ static void step(struct txn_space *s, struct probe p, struct probes *queue)
 {
     node_id at = s->o.node;
 
-    if (p.to == PROBE_GATEWAY || p.to == PROBE_QUEUE)
+    if (p.to == PROBE_GATEWAY || p.to == PROBE_QUEUE || p.to == PROBE_HOLDER)
         at = p.of.whom.gateway;
     if (p.to == PROBE_VICTIM)
         at = p.of.victim.gateway;
@@ -299,6 +320,8 @@ static void step(struct txn_space *s, struct probe p, struct probes *queue)
         ask_leader(s, p, queue);
     else if (p.to == PROBE_QUEUE)
         follow_queue(s, p, queue);
+    else if (p.to == PROBE_HOLDER)
+        follow_holder(s, p, queue);
     else if (p.to == PROBE_ORIGIN)
         table_wait_abort(s, p.of.origin, p.of.age);
     else

@@ -176,6 +176,23 @@ static void find_blockers_locked(struct txn_space *s, const struct barrier *b, s
     }
 }
 
+bool barriers_await(struct txn_space *s, struct txn_id holder)
+{
+    struct space_open *list = &s->open[holder.counter % SPACE_OPEN_LISTS];
+    const struct txn *t;
+    bool blocks = false;
+
+    pthread_mutex_lock(&s->tables.mu);
+    pthread_mutex_lock(&list->mu);
+    for (t = list->table_holders; t != NULL && !txn_id_eq(t->ref.id, holder);)
+        t = t->tables.next;
+    for (const struct barrier *b = s->tables.barriers; t != NULL && b != NULL; b = b->next)
+        blocks |= tables_block(t, b, NULL);
+    pthread_mutex_unlock(&list->mu);
+    pthread_mutex_unlock(&s->tables.mu);
+    return blocks;
+}
+
 static void report_locked(struct txn_space *s, struct barrier *b, struct outbox *box)
 {
     struct buf *message = compose(box, b->id.gateway, BARRIER_REPORT, b->id);

@@ -121,6 +121,8 @@ void barrier_raise(struct txn_space *s, const struct barrier *b);
 void barrier_post(struct txn_space *s, struct txn_id id, node_id node);
 /* Removes the transaction's barriers from that mark on, at all gateways. */
 void barriers_lift(struct txn *t, size_t mark);
+/* Does a barrier that is posted here wait for this transaction of this gateway? */
+bool barriers_await(struct txn_space *s, struct txn_id holder);
 /* Tells the owners of barriers that are still waiting what is in their way now. */
 void barriers_report(struct txn_space *s);
 /* Reports on the barriers of these transactions, so that those which are gone are lifted. */
