@@ -21,7 +21,7 @@ enum {
     FIRST_MARK = 0x0300,
     ASCII_MAX = 0x7f,
     DECOMPOSED_MAX = 32, /* UTF-16 units; Unicode promises at most 18 */
-    MARKS_MAX = 64, /* in a row */
+    MARKS_MAX = 64,      /* in a row */
     BUCKETS = 4096,
     SHORT_TEXT = 256, /* bytes of a text that is converted on the stack */
     KEY_GUESS = 2,    /* bytes of a sort key for each byte of its text */
