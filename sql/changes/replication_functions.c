@@ -36,9 +36,7 @@ static enum status current_lsn(CALL_ARGS)
 static enum status export_snapshot(CALL_ARGS)
 {
     struct session *s = session;
-    tstamp ts = s->txn == NULL             ? 0
-                : s->mode == TXN_READ_ONLY ? txn_read_ts(s->txn)
-                                           : txn_snapshot_ts(s->txn);
+    tstamp ts = s->txn == NULL ? 0 : txn_snapshot_ts(s->txn);
 
     CALL_UNUSED;
     if (ts == 0) {

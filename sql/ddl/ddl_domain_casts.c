@@ -159,8 +159,20 @@ out:
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
-/* The expressions are the code of the table's owner. It must not get the privileges of the domain's
- * owner, so they run as in a write by the table's owner. */
+/* The expressions are the code of the table's owner, and the new check is that of the statement's
+ * role. Neither may get the other's privileges. For a superuser's table, author.h sees to that. */
+static struct func_user validating_user(const struct change *c, const struct table *t)
+{
+    const struct func_user *user = c->env->env->user;
+    struct func_user owner = roles_owner_of(c->catalog, t, user);
+
+    if (user == NULL || owner.superuser || roles_has_rights_of(c->catalog, user->role, owner.role))
+        return owner;
+    owner.role = ROLES_UNOWNED_ID;
+    owner.current = ROLES_UNOWNED;
+    return owner;
+}
+
 static enum status validate_table(struct validation *v, const struct table *t, bool bounds_too,
                                   struct err *err)
 {
@@ -175,7 +187,7 @@ static enum status validate_table(struct validation *v, const struct table *t, b
     if (st != ST_OK)
         return st;
     as_owner.env.enums = &v->after->enums;
-    as_owner.owner = roles_owner_of(c->catalog, t, c->env->env->user);
+    as_owner.owner = validating_user(c, t);
     if (c->env->env->user != NULL)
         as_owner.env.user = &as_owner.owner;
     arena_init(&row_mem, c->env->memory);

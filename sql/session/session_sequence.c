@@ -245,10 +245,8 @@ out:
 static enum status read_in_snapshot(struct session *s, uint32_t id, struct sequence_state *out,
                                     struct err *err)
 {
-    const struct txn_options opts = {.mode = TXN_READ_ONLY,
-                                     .read_ts = s->mode == TXN_READ_ONLY ? txn_read_ts(s->txn)
-                                                                         : txn_snapshot_ts(s->txn),
-                                     .cancel = &s->cancel};
+    const struct txn_options opts = {
+        .mode = TXN_READ_ONLY, .read_ts = txn_snapshot_ts(s->txn), .cancel = &s->cancel};
     struct txn *t = NULL;
     enum status st;
 
