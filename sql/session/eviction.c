@@ -10,9 +10,10 @@
 
 enum { GRACE_MS = 1000, ROUNDS_MAX = 10 };
 
-static bool drops_database(const struct stmt *stmt)
+static bool displaces_database(const struct stmt *stmt)
 {
-    return stmt->kind == STMT_DATABASE && stmt->database->act == DATABASE_DROP;
+    return stmt->kind == STMT_DATABASE &&
+           (stmt->database->act == DATABASE_DROP || stmt->database->act == DATABASE_RENAME);
 }
 
 /* Returns the roles that may lose something by the statement, or NULL. */
@@ -45,7 +46,7 @@ static bool is_in_the_way(const struct catalog *c, const struct stmt *stmt, stru
 {
     if (other->txn.start == 0 || other->txn_reads)
         return false;
-    if (drops_database(stmt))
+    if (displaces_database(stmt))
         return other->database != 0 &&
                other->database == catalog_database(c, stmt->database->name.name);
     return txn_id_eq(other->txn, holder) && is_loser(c, losers_of(stmt), other->role);
@@ -95,7 +96,7 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
     if (stmt->kind == STMT_DATABASE) /* it knows where it is */
         __atomic_store_n(&s->awaits_database, false, __ATOMIC_RELAXED);
     brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
-    if ((!drops_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
+    if ((!displaces_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
         (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns))
         return ddl_run(env, stmt, out_ts, err);
     for (int i = 0; i < ROUNDS_MAX; i++) {

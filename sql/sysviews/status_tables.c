@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/sysviews/virtual_imports.h"
 #include "sql/sysviews/virtual_objectives.h"
@@ -244,6 +245,18 @@ static enum status fill_from_monitor(const struct virtual_source *from, struct v
     return server->topic_rows(server->arg, out->table->name, &how, status_put_typed_row, out, err);
 }
 
+/* These summaries name a table or a job, which may be another database's. */
+static void hide_names(struct virtual_rows *io)
+{
+    enum { ALERT = 1, SUMMARY = 4 };
+    static const char alerts[] = "MeridianLockWait MeridianHotKey MeridianJobStuck";
+
+    for (size_t i = 0; i < io->n; i++) {
+        if (text_in_list(io->rows[i][ALERT].s, alerts))
+            io->rows[i][SUMMARY] = virtual_text("Only members of pg_monitor see the details.");
+    }
+}
+
 static enum status fill_problems(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
@@ -251,6 +264,8 @@ static enum status fill_problems(const struct virtual_source *from, struct virtu
 
     if (st == ST_OK)
         virtual_hide_objective_problems(from, out);
+    if (st == ST_OK && !virtual_shows_session(from, 0))
+        hide_names(out);
     return st;
 }
 

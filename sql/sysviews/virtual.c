@@ -308,6 +308,20 @@ static const char *warnings_of(const struct virtual_source *from, const struct j
                : session->job_warnings(session->arg, j, mem);
 }
 
+/* The message may quote a row. The session that has started the job gets it in any case. */
+static const char *shown_error(const struct virtual_source *from, const struct job *j,
+                               struct arena *mem)
+{
+    const struct func_user *user = from->env->user;
+    bool is_shown = job_error_may_quote_row(j) ? user == NULL || user->superuser
+                                               : virtual_shows_session(from, 0);
+
+    if (j->error.msg[0] == '\0')
+        return NULL;
+    return is_shown ? job_error_message(j, mem)
+                    : arena_printf(mem, "SQLSTATE %s", j->error.sqlstate);
+}
+
 /* In a transaction of its own: locks on these rows would stop the jobs. */
 static enum status fill_jobs(const struct virtual_source *from, struct virtual_rows *out,
                              struct err *err)
@@ -341,11 +355,7 @@ static enum status fill_jobs(const struct virtual_source *from, struct virtual_r
         row[6] = j->node == 0 ? datum_null(TYPE_INT8) : virtual_number(j->node);
         row[7] = moment(j->created);
         row[8] = moment(j->ended);
-        /* The message may quote a row; who has asked for the job is told it himself. */
-        row[9] = virtual_text(j->error.msg[0] == 0 ? NULL
-                              : virtual_shows_session(from, 0)
-                                  ? job_error_message(j, out->mem)
-                                  : arena_printf(out->mem, "SQLSTATE %s", j->error.sqlstate));
+        row[9] = virtual_text(shown_error(from, j, out->mem));
         row[10] = row[11] = row[12] = datum_null(TYPE_INT8);
         row[13] = virtual_text(warnings_of(from, j, out->mem));
         if (!driver_progress(j, &p))

@@ -43,7 +43,9 @@ bool virtual_shows_session(const struct virtual_source *from, uint32_t role)
 {
     const struct func_user *user = from->env->user;
 
-    return user == NULL || user->superuser || (role != 0 && has_privileges_of(from, role)) ||
+    /* Each database has another pg_database_owner, and the role alone does not tell which. */
+    return user == NULL || user->superuser ||
+           (role != 0 && role != ROLES_DATABASE_OWNER_ID && has_privileges_of(from, role)) ||
            has_privileges_of(from, ROLES_READ_ALL_STATS_ID);
 }
 

@@ -31,6 +31,14 @@ const char *job_error_message(const struct job *job, struct arena *mem)
     return job->whole_error.len > 0 ? rd_text(&r, mem) : arena_strdup(mem, job->error.msg);
 }
 
+/* The reason is not stored, but RAISE has class P0 unless it names another. */
+bool job_error_may_quote_row(const struct job *job)
+{
+    return strncmp(job->error.sqlstate, "22", 2) == 0 ||
+           strncmp(job->error.sqlstate, "P0", 2) == 0 ||
+           job->error.reason == REASON_RAISED_BY_ROUTINE;
+}
+
 bool job_ended(const struct job *job)
 {
     return job->state >= JOB_DONE;

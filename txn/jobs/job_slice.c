@@ -220,10 +220,9 @@ out:
     return st;
 }
 
-/* The message of a data exception (class 22) may quote a row's value, which must not be logged. */
 static void log_end(struct jobs *j, const struct job *job)
 {
-    bool quotes_data = strncmp(job->error.sqlstate, "22", 2) == 0;
+    bool quotes_data = job_error_may_quote_row(job);
 
     log_event(j->o.log, job->state == JOB_FAILED ? LOG_WARN : LOG_INFO, "job.ended",
               "job=%llu kind=\"%s\" what=\"%s\" state=%s done=%llu error=\"%s\"",

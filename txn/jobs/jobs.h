@@ -68,6 +68,8 @@ struct job {
     struct bytes whole_error;
 };
 
+/* Is the error a data exception, or one that a routine has raised? Its message is then not logged. */
+bool job_error_may_quote_row(const struct job *job);
 /* Returns the whole message of the job's error. */
 const char *job_error_message(const struct job *job, struct arena *mem);
 bool job_ended(const struct job *job);
