@@ -144,6 +144,7 @@ static enum status decode_into(struct snapshot *s, struct bytes row, struct obje
     enum status st = object_decode(row, mem, out, err);
 
     (void)text_rules_use(own);
+    out->row_size = (uint32_t)row.len;
     out->refs = arena_zalloc(mem, sizeof *out->refs);
     out->refs->pool = s->shelf != NULL ? &s->shelf->memos : &s->memos;
     return st;
@@ -602,20 +603,14 @@ bool catalog_shares_objects(const struct catalog *a, const struct catalog *b)
 static void count_rows(struct snapshot *s, const struct snapshot *base,
                        const struct catalog_edit *edits, size_t n_edits)
 {
-    struct buf row = {0};
-
     s->row_bytes = base->row_bytes;
     s->dead_row_bytes = base->dead_row_bytes;
     for (size_t i = 0; i < n_edits; i++) {
         const struct object *was = catalog_object_by_id(&base->pub, edits[i].id);
 
-        buf_reset(&row);
-        if (was != NULL)
-            object_encode(&row, was);
-        s->dead_row_bytes += row.len;
+        s->dead_row_bytes += was != NULL ? was->row_size : 0;
         s->row_bytes += edits[i].gone ? 0 : edits[i].row.len;
     }
-    buf_fini(&row);
 }
 
 /* Into out, which has room for those of base and the edits. */

@@ -500,7 +500,8 @@ struct object {
     uint32_t version;
     uint32_t
         schema; /* id; of a comment, what it is about; of a schema, its database, or 0: CATALOG_THE_DATABASE */
-    uint32_t owner; /* role; 0: whom such an object belongs to if nobody says anything */
+    uint32_t owner;    /* role; 0: whom such an object belongs to if nobody says anything */
+    uint32_t row_size; /* of the stored descriptor; only for an object of a snapshot */
     const char *name;
     bool stores_bytes;         /* a database in SQL_ASCII: see sql/types/charset.h */
     bool after_builtin;        /* see sql/catalog/later_builtins.h */

@@ -7,6 +7,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/cache_stamps.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/definition_size.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
@@ -529,6 +530,7 @@ struct seal {
     const struct txn_patience *how;
     const struct mode_change *mode; /* or NULL */
     const tstamp *rebuilt;          /* see catalog_seal_text_rules(); or NULL */
+    size_t definitions_max;
 };
 
 static enum status choose_first_rules(const struct seal *s, struct journal *j, struct err *err)
@@ -622,6 +624,7 @@ static enum status seal(const struct seal *s, struct txn *t, struct err *err)
     TRY(txn_schema_change(t, uses_scope(&changed), err));
     TRY(txn_schema_latest(s->space, s->how, &lease, err));
     TRY(catalog_cache_current(s->cache, s->how, &lease, &last, err));
+    TRY(definitions_check_writes(last, &w, s->definitions_max, err));
     TRY(put_mark(t, last, &w, s, err));
     TRY(cache_stamps_write(s->space, t, &(struct stamped_change){last, &w, !is_ordinary}, s->how,
                            err));
@@ -644,6 +647,13 @@ enum status catalog_seal_text_rules(struct catalog_cache *cache, struct txn_spac
                                     struct err *err)
 {
     return seal(&(struct seal){cache, space, how, .rebuilt = &rebuilt}, t, err);
+}
+
+enum status catalog_seal_within(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                                const struct txn_patience *how, size_t definitions_max,
+                                struct err *err)
+{
+    return seal(&(struct seal){cache, space, how, .definitions_max = definitions_max}, t, err);
 }
 
 enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,

@@ -53,5 +53,9 @@ enum status catalog_lock(struct txn *t, const catalog_row *rows, size_t n, enum 
 /* Makes a schema change of a transaction that has written objects, and has them locked. Nothing but its commit may follow. */
 enum status catalog_seal(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
                          const struct txn_patience *how, struct err *err) MRD_CHECKED;
+/* The same under the limit of definition_size.h, which concurrent changes share. */
+enum status catalog_seal_within(struct catalog_cache *cache, struct txn_space *space, struct txn *t,
+                                const struct txn_patience *how, size_t definitions_max,
+                                struct err *err) MRD_CHECKED;
 
 #endif

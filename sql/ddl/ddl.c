@@ -353,7 +353,8 @@ static enum status change_alone(struct txn *t, void *arg, struct err *err)
     txn_set_repeatable(t, o->n_attempts++ < TABLE_REPEATS_MAX);
     TRY(run_claimed(o, err));
     if (!o->unchanged)
-        TRY(catalog_seal(o->env->cache, o->env->space, t, &how, err));
+        TRY(catalog_seal_within(o->env->cache, o->env->space, t, &how, o->env->definitions_max,
+                                err));
 out:
     return st;
 }

@@ -79,6 +79,7 @@ struct ddl_env {
     void *session;                 /* the argument of these two */
     const struct ddl_guard *guard; /* may be NULL */
     size_t tablets_max;            /* that only superusers may exceed; 0: no limit */
+    size_t definitions_max;        /* see sql/catalog/definition_size.h; 0: no limit */
     unsigned tablets;              /* of each new index, sql_database_options.tablets */
     const struct ddl_rows *rows;   /* CREATE TABLE AS; else NULL */
     const struct stmt

@@ -14,6 +14,7 @@
  * each row. A role can thus not hold it off by an open transaction that has merely used the object.
  */
 #include "base/check.h"
+#include "sql/catalog/definition_size.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_int.h"
@@ -306,6 +307,7 @@ enum status ddl_claim_all(struct change *c, struct err *err)
 
     TRY(catalog_written(c->txn, c->mem, &w, err));
     catalog_writes_since(&w, &c->earlier);
+    TRY(definitions_check_writes(all, &w, c->env->definitions_max, err));
     TRY(catalog_writes_mean(all, &w, &changed, &c->claims->seen, err));
     if (changed.all && c->env->dry_run != NULL)
         dry_run_note(c->env->dry_run, "All statements pause while the change commits.");

@@ -1,6 +1,7 @@
 /* SHOW CREATE, and the schema of a whole cluster as a script. */
 #include "sql/recovery/session_dump.h"
 
+#include "sql/catalog/definition_size.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
@@ -226,19 +227,33 @@ void session_show_create_columns(const struct show_stmt *t, struct arena *mem,
 
 /* The whole cluster */
 
+/* The script becomes a part of a manifest, whose size is limited. No owner may exceed that. */
+enum { DATABASE_SCRIPT_MAX = 16 << 20, SCRIPT_MAX = 128 << 20 };
+
+struct script {
+    struct buf *out;
+    size_t end; /* of the room for the current database */
+    bool is_full;
+};
+
 static void append_line(void *arg, const struct dump_statement *statement)
 {
-    buf_printf(arg, "%s;\n", statement->sql);
+    struct script *script = arg;
+
+    script->is_full |= script->out->len + strlen(statement->sql) > script->end;
+    if (!script->is_full)
+        buf_printf(script->out, "%s;\n", statement->sql);
 }
 
-static void append_database(struct session *s, struct catalog *all, uint32_t id, const char *name,
-                            struct buf *out)
+static void print_script(struct session *s, struct catalog *all, uint32_t id, const char *name,
+                         struct script *script)
 {
+    struct buf *out = script->out;
     struct catalog *c = catalog_of_database(all, id);
     struct session_names saved;
     struct arena mem;
     const struct dump_options o = {
-        .catalog = c, .env = &s->env, .mem = &mem, .emit = append_line, .arg = out};
+        .catalog = c, .env = &s->env, .mem = &mem, .emit = append_line, .arg = script};
     size_t start;
 
     arena_init(&mem, 0);
@@ -255,6 +270,24 @@ static void append_database(struct session *s, struct catalog *all, uint32_t id,
     session_leave_catalog(s, &saved);
     arena_fini(&mem);
     catalog_unref(c);
+}
+
+static void append_database(struct session *s, struct catalog *all, uint32_t id, const char *name,
+                            struct buf *out)
+{
+    const size_t start = out->len, end = start + DATABASE_SCRIPT_MAX;
+    struct script script = {out, end < SCRIPT_MAX ? end : SCRIPT_MAX, false};
+
+    script.is_full = start + definitions_size(all, id) > script.end;
+    if (!script.is_full)
+        print_script(s, all, id, name, &script);
+    if (!script.is_full)
+        return;
+    out->len = start;
+    buf_printf(out, "-- The schema of database ");
+    for (const char *c = name; *c != '\0'; c++) /* a line break would end the comment */
+        buf_put_u8(out, (uint8_t)*c < ' ' ? ' ' : (uint8_t)*c);
+    buf_printf(out, " is too large for this script.\n");
 }
 
 enum status sql_database_dump_schema(struct sql_database *db, struct catalog *all, struct buf *out,

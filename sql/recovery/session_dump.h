@@ -13,7 +13,7 @@
 struct row_out;
 
 /* Appends a psql script that creates all databases of the catalog `all`, with their objects. It
- * expects the roles to exist. */
+ * expects the roles to exist. A database that is too large for it only gets a comment. */
 enum status sql_database_dump_schema(struct sql_database *db, struct catalog *all, struct buf *out,
                                      struct err *err) MRD_CHECKED;
 

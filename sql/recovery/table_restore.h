@@ -57,11 +57,16 @@ enum status table_restore_create_job(struct sql_database *db, struct txn *t,
                                      const struct restore_spec *r, const char *description,
                                      uint64_t *out_job, struct err *err) MRD_CHECKED;
 
-/* table_restore_limits.c. For roles that are not superusers; both return 53400. */
+/* table_restore_limits.c. For roles that are not superusers; 53400, or 53200 for memory. */
 enum status table_restore_check_share(struct txn *t, const struct restore_spec *r,
                                       struct err *err) MRD_CHECKED;
 enum status table_restore_check_tablets(const struct session *s, const struct catalog *then,
                                         const struct restore_spec *r, struct err *err) MRD_CHECKED;
+enum status table_restore_check_definitions(const struct session *s, const struct catalog *then,
+                                            const struct restore_spec *r,
+                                            struct err *err) MRD_CHECKED;
+/* Estimates the job's memory. Its thread has no budget, so the waiting session reserves that. */
+size_t table_restore_memory(const struct catalog *then, const struct restore_spec *r);
 
 enum restore_phase { PHASE_CREATE, PHASE_LOAD, PHASE_FOREIGN_KEYS, PHASE_DONE };
 

@@ -1,4 +1,6 @@
-/* What a role that is not a superuser may take of the cluster by restoring. */
+/* What a restore takes of the cluster, and its limits for roles that are not superusers. */
+#include "base/memory_pool.h"
+#include "sql/catalog/definition_size.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/wanted.h"
 #include "sql/recovery/table_restore.h"
@@ -7,6 +9,8 @@
 /* An owner's code can keep a restore running for as long as it likes. So owners together leave
  * threads for the operator's restores. */
 enum { RESTORES_PER_DATABASE_MAX = 4, RESTORES_MAX = JOBS_TASKS_PER_KIND - 4 };
+/* A restore holds each definition many times: in catalogs, in its script, and to compare them. */
+enum { COPIES_OF_DEFINITIONS = 10 };
 
 enum status table_restore_check_share(struct txn *t, const struct restore_spec *r, struct err *err)
 {
@@ -70,6 +74,42 @@ enum status table_restore_check_tablets(const struct session *s, const struct ca
                   "placement policies would give the cluster more than %zu tablets", max);
     st = err_hint(err, "Restore WITH (placement = 'drop'), or ask a superuser.");
 out:
+    catalog_unref(all);
+    return st;
+}
+
+/* Triggers, policies and comments stand in the object that they belong to. */
+static size_t size_of_definitions(const struct catalog *then, const struct restore_spec *r)
+{
+    size_t bytes = 0;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (r->kind == RESTORE_DATABASE
+                ? catalog_home(then, o) != 0
+                : restore_creates(r, then, o) || restore_spec_has(r, o->schema))
+            bytes += o->row_size;
+    }
+    return bytes;
+}
+
+size_t table_restore_memory(const struct catalog *then, const struct restore_spec *r)
+{
+    return COPIES_OF_DEFINITIONS * size_of_definitions(then, r);
+}
+
+enum status table_restore_check_definitions(const struct session *s, const struct catalog *then,
+                                            const struct restore_spec *r, struct err *err)
+{
+    struct catalog *all;
+    enum status st;
+
+    if (!memory_pool_admits(0, table_restore_memory(then, r)))
+        return memory_pool_refuse(err);
+    if (r->kind != RESTORE_TABLES)
+        return ST_OK;
+    all = catalog_of_database(s->catalog, 0);
+    st = definitions_check_room(all, s->database, size_of_definitions(then, r),
+                                s->db->opts.definitions_max, err);
     catalog_unref(all);
     return st;
 }

@@ -1,5 +1,6 @@
 /* RESTORE TABLE, SCHEMA and DATABASE: from the statement to a checked request, and its job. */
 #include "base/arena_array.h"
+#include "base/memory_pool.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/format/listing.h"
 #include "sql/bind/bind.h"
@@ -498,6 +499,7 @@ static enum status check_request(struct planning *p, struct err *err)
         TRY(check_quotas(p, err));
         TRY(check_policies(p, err));
         TRY(table_restore_check_tablets(p->s, p->then, &p->request, err));
+        TRY(table_restore_check_definitions(p->s, p->then, &p->request, err));
     }
     if (!p->allow_transit)
         TRY(restore_choose_regions(&p->request, p->then, p->now, db->topology, &p->mem, err));
@@ -625,16 +627,19 @@ static enum status await_job(struct planning *p, uint64_t id, uint64_t *out_n_ro
                                    .deadline_mono_ns = session_deadline(p->s),
                                    .notice = pass_progress,
                                    .notice_arg = p->s};
+    struct memory_charge reserved = {0};
     struct job job;
     struct restore_result result;
     enum status st;
 
+    memory_charge_set(&reserved, table_restore_memory(p->then, &p->request));
     TRY(ddl_wait(&waiter, id, err));
     TRY(job_get(p->s->db->opts.jobs, id, NULL, &p->mem, &job, err));
     result = table_restore_result_of(&job);
     *out_n_rows = result.n_rows;
     pass_warnings(p, result.warnings);
 out:
+    memory_charge_set(&reserved, 0);
     return st;
 }
 

@@ -8,31 +8,9 @@
 #include "txn/admin/version.h"
 #include "txn/run.h"
 
-/* A restore holds each definition many times: in catalogs, in its script, and to compare them. */
-enum { COPIES_OF_DEFINITIONS = 10 };
-
-static size_t memory_to_restore(const struct catalog *c)
-{
-    struct buf row = {0};
-    size_t bytes = 0;
-
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (!dump_is_content(c, o))
-            continue;
-        buf_reset(&row);
-        object_encode(&row, o);
-        bytes += row.len;
-    }
-    buf_fini(&row);
-    return COPIES_OF_DEFINITIONS * bytes;
-}
-
-/* The job's thread has no budget of its own, so the session reserves the memory for it. */
 static enum status run_within_budget(struct planning *p, struct err *err)
 {
-    const size_t needed = memory_to_restore(p->then);
-    struct memory_charge reserved = {0};
-    enum status st;
+    const size_t needed = table_restore_memory(p->then, &p->request);
 
     if (!memory_pool_admits(0, needed)) {
         session_notice(
@@ -42,10 +20,7 @@ static enum status run_within_budget(struct planning *p, struct err *err)
             p->tried, needed >> 20);
         return ST_OK;
     }
-    memory_charge_set(&reserved, needed);
-    st = planning_run_trial(p, err);
-    memory_charge_set(&reserved, 0);
-    return st;
+    return planning_run_trial(p, err);
 }
 
 static bool is_empty(const struct catalog *c)

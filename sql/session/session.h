@@ -60,6 +60,8 @@ struct sql_database_options {
     unsigned
         tablets; /* tests: each new index is cut into so many, up to SQL_TABLETS_MAX; 0, 1: none is */
     size_t tablets_max; /* at which only superusers may split tablets; 0: no limit */
+    size_t
+        definitions_max; /* bytes for each database, which only superusers may exceed; likewise */
     /* Borrowed. Where sorts, groups and joins put rows above that; NULL: nowhere, it is 53200 for them, too. */
     const char *spill_dir;
     unsigned max_connections;    /* for the setting of that name; 0: its default */

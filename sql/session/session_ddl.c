@@ -370,7 +370,7 @@ enum status session_schema_back(struct session *s, bool changed, struct err *err
 
 void session_forget_own_catalog(struct session *s)
 {
-    s->shared_change = s->has_altered = false;
+    s->shared_change = s->has_altered = s->tenancy.has_limited_change = false;
     if (s->committed != NULL) {
         catalog_unref(s->catalog);
         session_use_catalog(s, s->committed);
@@ -409,6 +409,7 @@ static enum status try_in_block(struct session *s, struct ddl_env *env, const st
     if (*env->changed) {
         TRY(session_renew(s, err)); /* it has run by the catalog of now */
         s->shared_change = true;
+        s->tenancy.has_limited_change |= env->definitions_max != 0;
         TRY(session_own_catalog(s, err));
         TRY(session_check_unused(s, stmt, err));
         TRY(pending_check_types(s->txn, s->committed, s->catalog, err));
@@ -542,6 +543,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .lock_timeout_ns = session_lock_timeout(s),
                             .tablets = s->db->opts.tablets,
                             .tablets_max = session_tablets_for_owners(s),
+                            .definitions_max = session_definitions_max(s),
                             .notice = session_pass_notice,
                             .notice_arg = s,
                             .show_txn = s->txn == NULL ? show_txn : NULL,

@@ -196,3 +196,9 @@ size_t session_tablets_for_owners(const struct session *s)
 {
     return s->db->opts.tablets_max - s->db->opts.tablets_max / 10;
 }
+
+/* A restore grants privileges as their grantors. Its statement has checked the size. */
+size_t session_definitions_max(const struct session *s)
+{
+    return s->env.user->superuser || s->routines.no_triggers ? 0 : s->db->opts.definitions_max;
+}

@@ -29,5 +29,7 @@ enum status session_size(void *session, enum func_size what, const struct func_n
 /* The number of tablets at which an owner's splits and policies stop; 0: none. The last tenth is
  * kept for automatic splits and restores, which other tenants depend on. */
 size_t session_tablets_for_owners(const struct session *s);
+/* The limit of sql/catalog/definition_size.h for the current role; 0: none. */
+size_t session_definitions_max(const struct session *s);
 
 #endif

@@ -437,7 +437,8 @@ enum status session_settle_deferred(struct session *s, bool all, struct err *err
 static enum status seal(struct session *s, struct err *err)
 {
     struct txn_patience how = session_patience(s);
-    enum status st = catalog_seal(s->db->cache, s->db->opts.space, s->txn, &how, err);
+    size_t max = s->tenancy.has_limited_change ? s->db->opts.definitions_max : 0;
+    enum status st = catalog_seal_within(s->db->cache, s->db->opts.space, s->txn, &how, max, err);
 
     return st == ST_OK ? session_renew(s, err) : st;
 }

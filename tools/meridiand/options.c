@@ -230,6 +230,11 @@ static enum status set_temp_storage(struct options *o, const char *value, struct
     return set_memory(&o->temp_storage, "temp-storage", SQL_MEMORY_KIB_MIN, value, err);
 }
 
+static enum status set_max_definitions(struct options *o, const char *value, struct err *err)
+{
+    return set_memory(&o->max_definitions, "max-definitions", SQL_MEMORY_KIB_MIN, value, err);
+}
+
 static enum status set_sql_memory(struct options *o, const char *value, struct err *err)
 {
     return set_memory(&o->sql_memory, "sql-memory", SQL_MEMORY_KIB_MIN, value, err);
@@ -419,6 +424,10 @@ static const struct option_def defs[] = {
     {"temp-storage", "SIZE",
      "Size limit of one session's temporary tables, which spill to the store (default 16GB).",
      .set = set_temp_storage},
+    {"max-definitions", "SIZE",
+     "Size of one database's definitions that only superusers may exceed; 0 is no limit (default "
+     "64MB).",
+     .set = set_max_definitions},
     {"op-timeout", "TIME",
      "Time that an operation waits for a tablet's leader before it fails (default 10s).",
      DURATION(op_timeout_ns)},
@@ -677,6 +686,7 @@ void options_init(struct options *o)
                           .slot_history_ns = 24 * 3600 * 1000000000LL,
                           .split_bytes = SPLITS_BYTES,
                           .split_load = SPLITS_KEYS_PER_S,
+                          .max_definitions = 64 << 20,
                           .max_tablets = SPLITS_TABLETS_MAX,
                           .scrub_interval_ns = SCRUB_INTERVAL_S * (int64_t)NS_PER_S,
                           .merge_after_ns = SPLITS_MERGE_AFTER_S * (int64_t)NS_PER_S,

@@ -82,6 +82,7 @@ struct options {
     int64_t schema_lease_ns;
     int64_t statement_memory;
     int64_t temp_storage;
+    int64_t max_definitions;
     int64_t sql_memory;  /* 0: derived from the memory of the machine */
     int64_t split_bytes; /* 0: never */
     int64_t split_load;  /* likewise */

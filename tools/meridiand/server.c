@@ -596,6 +596,7 @@ static enum status open_sql(struct server *sv, const struct options *o, struct l
                                         .memory = &sv->sql_memory,
                                         .statement_memory = (size_t)o->statement_memory,
                                         .temp_storage = (size_t)o->temp_storage,
+                                        .definitions_max = (size_t)o->max_definitions,
                                         .tablets = o->tablets,
                                         .tablets_max = (size_t)o->max_tablets,
                                         .spill_dir = o->data,

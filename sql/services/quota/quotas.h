@@ -42,7 +42,8 @@ struct tenancy {
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
     int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
     struct tenant *throttled_by;
-    int64_t temp_bytes; /* its part of tenant.temp_bytes */
+    int64_t temp_bytes;      /* its part of tenant.temp_bytes */
+    bool has_limited_change; /* its open transaction has made a change under --max-definitions */
 };
 
 /* Counts a connection. Returns 53300 if the role or the database has too many in the cluster. */
