@@ -1,24 +1,8 @@
 #include "sql/catalog/dump_options.h"
 
-#include <stdlib.h>
-
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/types/env.h"
-
-size_t table_awaited_references(const struct catalog *c, const struct table *t)
-{
-    const struct object *o = catalog_object(c, t->id, AWAITED_REFERENCES_OBJECT);
-
-    return o == NULL ? 0 : strtoul(o->comment, NULL, 10);
-}
-
-size_t table_expected_references(const struct catalog *c, const struct table *t)
-{
-    size_t awaited = table_awaited_references(c, t);
-
-    return awaited > t->n_references ? awaited : t->n_references;
-}
 
 const struct constraint *table_interleaving(const struct table *t)
 {
@@ -35,8 +19,10 @@ size_t table_awaited_children(const struct catalog *c, const struct table *t)
 
     for (size_t i = 0; t->has_inner && i < t->n_references; i++) {
         const struct table *child = catalog_table_by_id(c, t->references[i].child);
+        const struct constraint *k =
+            child != NULL ? table_constraint_by_id(child, t->references[i].constraint) : NULL;
 
-        n += is_awaited_interleaving(table_constraint_by_id(child, t->references[i].constraint));
+        n += k != NULL && is_awaited_interleaving(k); /* a change may be adding the key to `t` */
     }
     return n;
 }

@@ -3,7 +3,7 @@
  *
  * pg_dump copies pg_class.reloptions into WITH (...), and pg_db_role_setting into ALTER DATABASE
  * ... SET. pg_options.c shows these options there; sql/session/session_restore.c and
- * sql/ddl/ddl_options.c apply them.
+ * sql/ddl/ddl_options.c apply them. expiry_wait.h has two more.
  */
 #ifndef MRD_SQL_CATALOG_DUMP_OPTIONS_H
 #define MRD_SQL_CATALOG_DUMP_OPTIONS_H
@@ -20,9 +20,6 @@ struct func_env;
 /* Statements that create the table's indexes and set the policies of its indexes and rows. pg_dump
  * creates indexes after loading the rows, which is too late for these policies. */
 #define OPTION_PLACEMENT_SETUP "placement_setup"
-/* The number of foreign keys that must refer to a table before its rows begin to expire. pg_dump
- * adds foreign keys last, and they would fail if referenced rows had expired by then. */
-#define OPTION_TTL_AWAITS_REFERENCES "ttl_awaits_references"
 
 /* The name of the foreign key that INTERLEAVE IN PARENT creates, for SHOW CREATE. With it, the key
  * columns need not have the parent's names: either side may have been renamed or widened. */
@@ -40,14 +37,6 @@ static inline bool is_awaited_interleaving(const struct constraint *k)
 const struct constraint *table_interleaving(const struct table *t);
 /* Returns how many of the foreign keys that refer to the table are such awaited ones. */
 size_t table_awaited_children(const struct catalog *c, const struct table *t);
-
-/* The number of awaited foreign keys is stored as the comment of constraint 0, which no table has.
- * Every release can read such an object, none shows it, and it is dropped with the table. */
-#define AWAITED_REFERENCES_OBJECT "k0"
-/* Returns the number, or 0 if the table's expiry does not wait for foreign keys. */
-size_t table_awaited_references(const struct catalog *c, const struct table *t);
-/* Returns the number of foreign keys that a restored copy of the table must wait for. */
-size_t table_expected_references(const struct catalog *c, const struct table *t);
 
 /* How the names of the schemas and databases begin in which RESTORE builds objects. pg_dump skips
  * schemas that begin with "pg_", and users cannot create them. */

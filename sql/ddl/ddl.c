@@ -242,6 +242,8 @@ static enum status run_watched(struct change *c, const struct order *o, struct e
         TRY(follow_logging(c, err));
     if (o->env->stmt != NULL)
         TRY(ddl_check_written_tables(c, err));
+    if (c->touched != NULL && c->claims != NULL) /* a trigger's change writes its table too */
+        TRY(ddl_follow_expiry_waits(c, err));
 out:
     watch_into(c->watch, watching);
     return st;

@@ -137,6 +137,8 @@ enum status ddl_set_ttl(struct table *t, const struct table_options *options, bo
  * foreign keys once they are all there. */
 enum status ddl_follow_ttl(struct change *c, const struct table *was, const struct table *t,
                            struct err *err) MRD_CHECKED;
+/* Call it after a change: see sql/catalog/expiry_wait.h. */
+enum status ddl_follow_expiry_waits(struct change *c, struct err *err) MRD_CHECKED;
 /* Gives a table whose changes are being turned on a day of history, unless one is set. */
 enum status ddl_follow_changes(struct change *c, const struct table *was, struct table *t,
                                struct err *err) MRD_CHECKED;

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/publication.h"
@@ -149,36 +150,91 @@ static enum status check_ttl(const struct table *t, struct err *err)
     return ST_OK;
 }
 
-/* n = 0: rows expire without waiting for foreign keys. */
-static enum status await_references(struct change *c, const struct table *t, int64_t n,
-                                    struct err *err)
+/* n = 0 ends the wait. */
+static enum status put_wait(struct change *c, const struct table *t, const struct expiry_wait *w,
+                            int64_t n, struct err *err)
 {
-    return ddl_put_text(c, OBJECT_COMMENT, t->id, AWAITED_REFERENCES_OBJECT,
+    return ddl_put_text(c, OBJECT_COMMENT, t->id, w->object,
                         n > 0 ? arena_printf(c->mem, "%lld", (long long)n) : NULL, err);
+}
+
+/* Returns the wait that the object records, if that has been satisfied; otherwise NULL. */
+static const struct expiry_wait *satisfied_wait(const struct catalog *c, const struct object *o)
+{
+    for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+        const struct table *t;
+
+        if (o->kind != OBJECT_COMMENT || strcmp(o->name, w->object) != 0)
+            continue;
+        t = catalog_table_by_id(c, o->schema);
+        return t != NULL && expiry_awaited(w, c, t) == 0 ? w : NULL;
+    }
+    return NULL;
+}
+
+/* What a table waits for comes by changes of other objects, which may run at the same time. So the
+ * record may outlast the wait, and goes with the first change that would start it again. */
+enum status ddl_follow_expiry_waits(struct change *c, struct err *err)
+{
+    const struct catalog *before = c->named;
+    struct uses *watching = watch_into(c->watch, NULL);
+    struct catalog *after = NULL;
+    enum status st = ST_OK;
+
+    for (const struct object *o = before->objects; o < before->objects + before->n_objects; o++) {
+        const struct expiry_wait *w = satisfied_wait(before, o);
+        const struct table *t;
+
+        if (w == NULL)
+            continue;
+        if (after == NULL)
+            TRY(ddl_catalog_so_far(c, &after, err));
+        t = catalog_table_by_id(after, o->schema);
+        if (t != NULL && expiry_awaited(w, after, t) == expiry_recorded(w, before, t))
+            TRY(put_wait(c, t, w, 0, err));
+    }
+out:
+    catalog_unref(after);
+    watch_into(c->watch, watching);
+    return st;
 }
 
 enum status ddl_follow_ttl(struct change *c, const struct table *was, const struct table *t,
                            struct err *err)
 {
+    const struct expiry_wait *keys = &expiry_waits[WAIT_FOR_REFERENCES];
     bool had_ttl = was != NULL && was->ttl_column != 0;
-    enum status st = check_ttl(t, err);
+    enum status st;
 
-    if (st != ST_OK)
-        return st;
+    TRY(check_ttl(t, err));
     if (t->ttl_column != 0 && table_primary_key(t) == NULL &&
         (!had_ttl || table_primary_key(was) != NULL))
         ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
                    "rows of table \"%s\" will not expire until it has a primary key", t->name);
-    if (had_ttl &&
-        (t->ttl_column == 0 || (t->n_references > was->n_references &&
-                                t->n_references >= table_awaited_references(c->catalog, t))))
-        st = await_references(c, t, 0, err);
+    for (size_t i = 0; had_ttl && t->ttl_column == 0 && i < EXPIRY_WAITS; i++)
+        TRY(put_wait(c, t, &expiry_waits[i], 0, err));
+    /* Release 0.2.0 expects this record to end with the wait. But an interleaved child refers to
+     * the table before its rows are loaded. */
+    if (had_ttl && !t->has_inner && t->n_references > was->n_references &&
+        t->n_references >= expiry_recorded(keys, c->catalog, t))
+        st = put_wait(c, t, keys, 0, err);
+out:
     return st;
+}
+
+static const struct expiry_wait *wait_of_option(const struct table_option *o)
+{
+    for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+        if (strcmp(o->name.name, w->option) == 0)
+            return w;
+    }
+    return NULL;
 }
 
 static enum status set_awaited(struct change *c, const struct table *t,
                                const struct table_option *o, bool resets, struct err *err)
 {
+    const struct expiry_wait *w = wait_of_option(o);
     struct datum n = {.i = 0};
 
     if (!resets &&
@@ -188,9 +244,9 @@ static enum status set_awaited(struct change *c, const struct table *t,
          n.i < 0)) {
         (void)reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
                         "invalid value for option \"%s\"", o->name.name);
-        return err_hint(err, "Specify the number of foreign keys that will reference the table.");
+        return err_hint(err, "Specify the number of %s to wait for.", w->counted);
     }
-    return await_references(c, t, (size_t)n.i > t->n_references ? n.i : 0, err);
+    return put_wait(c, t, w, (size_t)n.i > w->count(c->catalog, t) ? n.i : 0, err);
 }
 
 static enum status check_no_oids(struct change *c, const struct table_option *o, struct err *err)
@@ -295,7 +351,7 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
             (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_CONSTRAINT) == 0) ||
             (t->version == 0 && strcmp(o->name.name, OPTION_INTERLEAVE_IN_PARENT) == 0))
             continue;
-        if (strcmp(o->name.name, OPTION_TTL_AWAITS_REFERENCES) == 0) {
+        if (wait_of_option(o) != NULL) {
             TRY(set_awaited(c, t, o, resets, err));
             continue;
         }

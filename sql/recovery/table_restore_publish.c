@@ -3,6 +3,7 @@
  * and sequences of tables are renamed where needed.
  */
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
@@ -378,7 +379,7 @@ out:
     return st;
 }
 
-/* Expiry keeps a row that is referenced, so the script has made it wait for the foreign keys. */
+/* See sql/catalog/expiry_wait.h. */
 enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct catalog *before,
                                            struct err *err)
 {
@@ -388,13 +389,16 @@ enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct
     for (size_t i = 0; st == ST_OK && i < now->n_tables; i++) {
         const struct table *is = now->tables[i], *was = catalog_table_by_id(before, is->id);
 
-        if (is->ttl_column != 0 && (was == NULL || was->ttl_column == 0) &&
-            table_awaited_references(now, is) > is->n_references)
-            restore_warn(run,
-                         "the rows of table %s do not expire until the foreign keys that referred "
-                         "to it are back; to end that, use ALTER TABLE ... RESET "
-                         "(" OPTION_TTL_AWAITS_REFERENCES ")",
-                         names_show_full(now, catalog_object_by_id(now, is->id), &run->mem));
+        if (is->ttl_column == 0 || (was != NULL && was->ttl_column != 0))
+            continue;
+        for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+            if (expiry_awaited(w, now, is) > 0)
+                restore_warn(run,
+                             "the rows of table %s do not expire until %s are back; to end that, "
+                             "use ALTER TABLE ... RESET (%s)",
+                             names_show_full(now, catalog_object_by_id(now, is->id), &run->mem),
+                             w->missing, w->option);
+        }
     }
     return st;
 }

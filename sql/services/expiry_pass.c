@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "sql/catalog/dump_options.h"
+#include "sql/catalog/expiry_wait.h"
 
 enum {
     SCAN_ROWS_MAX = 10000, /* that one statement reads */
@@ -249,13 +249,14 @@ void pass_take_turn(const struct expiry *x, struct progress *p)
 
 const char *pass_obstacle(const struct expiry *x, const struct table *t)
 {
-    size_t awaited = table_awaited_references(x->catalog, t);
-    size_t present = awaited > 0 ? t->n_references - table_awaited_children(x->catalog, t) : 0;
-
     if (expiry_key(t) == NULL)
         return "has no primary key";
-    if (awaited <= present)
-        return NULL;
-    return arena_printf(x->slice->mem, "has %zu of the %zu foreign keys of %s", present, awaited,
-                        OPTION_TTL_AWAITS_REFERENCES);
+    for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+        size_t awaited = expiry_awaited(w, x->catalog, t);
+
+        if (awaited > 0)
+            return arena_printf(x->slice->mem, "has %zu of the %zu %s of %s",
+                                w->count(x->catalog, t), awaited, w->counted, w->option);
+    }
+    return NULL;
 }

@@ -3,6 +3,7 @@
 #include "sql/bind/refs.h"
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/protection.h"
 #include "sql/catalog/publication.h"
@@ -187,12 +188,14 @@ static void add_table(struct options *o, const struct object *table)
     if (t->changes && !t->changes_implied)
         add(o, "changes", "on");
     if (t->ttl_column != 0) {
-        size_t n_keys = table_expected_references(o->from.catalog, t);
-
         add_span(o, "ttl", t->ttl_us);
         add(o, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name);
-        if (n_keys > 0)
-            add(o, OPTION_TTL_AWAITS_REFERENCES, arena_printf(o->from.mem, "%zu", n_keys));
+        for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+            size_t n = expiry_expected(w, o->from.catalog, t);
+
+            if (n > 0)
+                add(o, w->option, arena_printf(o->from.mem, "%zu", n));
+        }
     }
     if (!catalog_is_temp(t->id) && t->partitioning == NULL)
         add_placement(o, table);

@@ -5,6 +5,7 @@
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -701,17 +702,18 @@ void dump_foreign_keys(const struct dumper *d, const struct object *o)
 void dump_expiry(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
-    size_t awaited;
+    const char *waits = "";
 
     if (t == NULL || t->ttl_column == 0)
         return;
-    /* A restore may leave out the tables that refer to it. */
-    awaited = d->o->rows_follow ? table_expected_references(d->catalog, t)
-                                : table_awaited_references(d->catalog, t);
+    for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
+        /* A restore may leave out the tables that refer to it. */
+        size_t n = (d->o->rows_follow ? expiry_expected : expiry_awaited)(w, d->catalog, t);
+
+        if (n > 0)
+            waits = arena_printf(d->mem, "%s, %s = %zu", waits, w->option, n);
+    }
     dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s%s)", dump_name(d, o),
               duration(d, t->ttl_us),
-              dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem),
-              awaited > 0
-                  ? arena_printf(d->mem, ", " OPTION_TTL_AWAITS_REFERENCES " = %zu", awaited)
-                  : "");
+              dump_literal(t->columns[table_column_of_id(t, t->ttl_column)].name, d->mem), waits);
 }
