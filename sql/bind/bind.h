@@ -91,6 +91,7 @@ struct rte {
     size_t *widths;     /* CALLS: the fields of each one's records; 0: it gives one plain column */
     bool ordinality;    /* CALLS: the last column counts the rows */
     bool by_key;        /* TABLE: columns are grouped because its primary key is */
+    bool as_whole_row;  /* an expression takes all its columns as one value */
     rel_set deps;       /* LATERAL: relations of this block that must come first */
     enum txn_lock lock; /* FOR UPDATE, FOR SHARE: stronger than the statement's own; else NONE */
     enum txn_patience_for_locks wait; /* of these */

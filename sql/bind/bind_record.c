@@ -391,6 +391,8 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
             continue;
         names[n] = today != NULL ? today->name : c->name;
         own->names[n] = c->hidden ? NULL : c->name;
+        if (c->rte != NULL)
+            c->rte->as_whole_row = true;
         TRY(scope_value(b, k, home, i, pos, &value, err));
         bx_append(b, &values, &n, value);
     }

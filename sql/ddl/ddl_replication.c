@@ -102,6 +102,9 @@ static enum status check_tree(const struct change *c, const struct object *publi
     const struct publication *p = publication->publication;
     enum status st = ST_OK;
 
+    /* A restore moves the partitions after their table, and each is checked then. */
+    if (is_staging_name(catalog_schema_name(c->catalog, t->schema)))
+        return ST_OK;
     if (t->partitioning == NULL && covered &&
         (p->via_root || !(covers_schema(p, t) || publication_lists(p, t->id)))) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -190,7 +190,8 @@ static void warn_of_shared(struct restore_run *run, const struct later_position 
     if (is != NULL && p->is_known &&
         (restore_sequence_read(run->source, p->of.sequence, &was, &why) != ST_OK ||
          sequence_is_ahead(is->sequence, &p->furthest, &was)) &&
-        restore_sequence_is_behind(run->db->opts.space, is, &p->furthest))
+        restore_sequence_is_behind(run->db->opts.space, run->session->catalog, run->request.role,
+                                   is, &p->furthest))
         restore_warn(run,
                      "sequence %s is behind the values that were issued since, up to %" PRId64
                      "; advance it with setval()",

@@ -8,6 +8,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/recovery/dump/dump.h"
+#include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
@@ -230,6 +231,20 @@ static enum status end_attempt(struct restore_run *run, enum status st, const st
     return st == ST_OK ? restore_sql(run, "RELEASE dependent", err) : st;
 }
 
+static enum status warn_if_not_valid(struct restore_run *run, const struct dependent *d,
+                                     struct err *err)
+{
+    enum status st = session_catalog(run->session, err);
+    const struct table *is =
+        st == ST_OK ? catalog_table_by_id(run->session->catalog, d->now->id) : NULL;
+    const struct constraint *k =
+        is != NULL ? table_constraint(is, d->object->table->constraints[d->at].name) : NULL;
+
+    if (k != NULL && k->not_valid)
+        restore_warn(run, "%s is restored as NOT VALID, because of skip_check", d->shown);
+    return st;
+}
+
 /* A restore adds a check whose function runs statements as NOT VALID. Rows may break it although
  * each passed when it was written, so it is kept even then. */
 static enum status validate_check(struct restore_run *run, const struct dependent *d,
@@ -245,6 +260,8 @@ static enum status validate_check(struct restore_run *run, const struct dependen
 
     if (k->kind != CONSTRAINT_CHECK || k->not_valid)
         return ST_OK;
+    if (run->request.skip_check) /* then its owner's code must not hold up the restore */
+        return warn_if_not_valid(run, d, err);
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
     st = restore_sql(run,
                      arena_printf(&run->mem, "ALTER TABLE %s.%s VALIDATE CONSTRAINT %s",
@@ -254,6 +271,15 @@ static enum status validate_check(struct restore_run *run, const struct dependen
     st = end_attempt(run, st, d, "is restored as NOT VALID", err);
 out:
     return st;
+}
+
+static enum status check_policy(struct restore_run *run, const struct dependent *d, struct err *err)
+{
+    enum status st = session_catalog(run->session, err);
+    const struct catalog *now = run->session->catalog;
+    const struct object *is = st == ST_OK ? catalog_object(now, d->now->id, d->item->name) : NULL;
+
+    return is == NULL ? st : restore_check_columns(run->then, d->item, now, is, &run->mem, err);
 }
 
 /* A part that no longer holds must not keep the rows from coming back. */
@@ -270,6 +296,8 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     added = restore_index_sql(run, sql, run->then, d->object->table,
                               d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL,
                               err);
+    if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
+        added = check_policy(run, d, err);
     if (added == ST_OK)
         added = complete_partitions(run, d, err);
     TRY(end_attempt(run, added, d, "is not restored", err));

@@ -265,7 +265,8 @@ static enum status check_shared_sequence(struct restore_run *run, const struct c
         (was != NULL && restore_namesake(run->then, was, now, &run->mem) == is))
         return ST_OK;
     st = position_after_rows(run, m->from, (size_t)m->sources[column], is->sequence, &needed, err);
-    if (st == ST_OK && restore_sequence_is_behind(run->db->opts.space, is, &needed))
+    if (st == ST_OK &&
+        restore_sequence_is_behind(run->db->opts.space, now, run->request.role, is, &needed))
         restore_warn(run,
                      "sequence %s is behind the restored values of column \"%s\", up to %" PRId64
                      "; advance it with setval()",

@@ -232,13 +232,48 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0 && !statements_fail &&
-         !(lacks_name &&
-           (g->run->request.n_schemas > 0 || passes_own_rows(g->run->named, statement)))))
+         !(lacks_name && (g->run->request.n_schemas > 0 || is_optional(statement->of) ||
+                          passes_own_rows(g->run->named, statement)))))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)
         restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
     return true;
+}
+
+static bool creates_object(const struct staged *g, const struct dump_statement *statement)
+{
+    for (const struct dump_statement *s = statement; s-- > g->script.items;) {
+        if (s->of == statement->of)
+            return false;
+    }
+    return true;
+}
+
+/* Refuses a policy, view or function that today's tables have given another meaning. */
+static enum status check_created(const struct staged *g, const struct dump_statement *statement,
+                                 struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct object *was = statement->policy != NULL ? statement->policy : statement->of, *is;
+    const struct catalog *now;
+    enum status st;
+
+    if (run->request.kind != RESTORE_TABLES || was == NULL || statement->is_stand_in ||
+        (was->policy == NULL && !(is_optional(was) && creates_object(g, statement))))
+        return ST_OK;
+    TRY(session_catalog(run->session, err));
+    now = run->session->catalog;
+    is = restore_namesake(run->named, statement->of, now, &run->mem);
+    if (is != NULL && was->policy != NULL)
+        is = catalog_object(now, is->id, was->name);
+    if (is == NULL)
+        goto out;
+    TRY(restore_check_columns(run->named, was, now, is, &run->mem, err));
+    if (object_is_matview(was))
+        st = restore_check_stored_types(was->table, is->table, err);
+out:
+    return st;
 }
 
 enum status script_run_part(struct restore_run *run, void *arg, struct err *err)
@@ -251,12 +286,15 @@ enum status script_run_part(struct restore_run *run, void *arg, struct err *err)
         const struct dump_statement *statement = &g->script.items[i];
         bool is_placement;
 
-        if (script_stage_of(g, statement) != part->stage || script_is_omitted(g, statement))
+        if (script_stage_of(g, statement) != part->stage || script_is_omitted(g, statement) ||
+            statement->sql[0] == '\0')
             continue;
         is_placement = strstr(statement->sql, " SET PLACEMENT (") != NULL;
         st = is_placement ? restore_sql_with_warnings(run, statement->sql, err)
                           : restore_index_sql(run, statement->sql, run->named, statement->table,
                                               statement->index, err);
+        if (st == ST_OK)
+            st = check_created(g, statement, err);
         part->failed = st == ST_REJECT ? statement : NULL;
         if (st == ST_REJECT && is_placement)
             (void)err_hint(err, "To restore without placement policies, add WITH (placement = "
@@ -299,16 +337,16 @@ static bool close_failed_policy(const struct staged *g, const struct dump_statem
     if (failed->policy == NULL || g->run->request.kind != RESTORE_TABLES ||
         strncmp(why->sqlstate, "42", 2) != 0)
         return false;
-    close_policy(g->run, &g->script.items[failed - g->script.items],
-                 arena_printf(&g->run->mem, "its condition fails with %s", why->sqlstate));
+    close_policy(
+        g->run, &g->script.items[failed - g->script.items],
+        arena_printf(&g->run->mem, "its condition fails with %s: %s", why->sqlstate, why->msg));
     return true;
 }
 
-static bool has_captured_column(struct restore_run *run, const struct object *o)
+static struct capture capture_in(struct restore_run *run, const struct object *o)
 {
     return restore_find_capture(&run->request, run->then, catalog_object_by_id(run->then, o->id),
-                                run->session->catalog, &run->mem)
-        .is_column;
+                                run->session->catalog, &run->mem);
 }
 
 static void omit_if_types_differ(struct restore_run *run, const struct object *matview)
@@ -332,10 +370,12 @@ enum status script_close_captured(const struct staged *g, struct err *err)
     for (size_t i = 0; st == ST_OK && run->request.kind == RESTORE_TABLES && i < g->script.n; i++) {
         struct dump_statement *s = &g->script.items[i];
 
-        if (s->policy != NULL && has_captured_column(run, s->policy))
+        if (s->policy != NULL && capture_in(run, s->policy).is_column)
             close_policy(run, s, why);
+        else if (s->policy != NULL && capture_in(run, s->policy).is_gone)
+            close_policy(run, s, "a column that it uses was replaced");
         else if (s->of != NULL && is_optional(s->of) && !script_is_omitted(g, s) &&
-                 has_captured_column(run, s->of))
+                 capture_in(run, s->of).is_column)
             omit(run, s->of, why);
         else if (s->of != NULL && object_is_matview(s->of) && !script_is_omitted(g, s))
             omit_if_types_differ(run, s->of);
@@ -353,6 +393,27 @@ bool script_does_not_bind(const struct err *why)
            strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
 }
 
+/* A view can do without a trigger or a default, but not without its owner or privileges. */
+static bool omit_part(const struct staged *g, const struct dump_statement *failed,
+                      const struct err *why)
+{
+    static const char *const parts[] = {"CREATE TRIGGER ", "COMMENT ON TRIGGER "};
+    bool is_part = bytes_starts(bytes_str(failed->sql), bytes_str("ALTER VIEW ")) &&
+                   strstr(failed->sql, " SET DEFAULT ") != NULL;
+    struct restore_run *run = g->run;
+
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+        is_part |= bytes_starts(bytes_str(failed->sql), bytes_str(parts[i]));
+    if (!is_part)
+        return false;
+    restore_warn(
+        run, "a trigger or default of view %s is not restored: %s",
+        names_show_full(run->then, catalog_object_by_id(run->then, failed->of->id), &run->mem),
+        why->msg);
+    g->script.items[failed - g->script.items].sql = "";
+    return true;
+}
+
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 bool script_omit_failed(struct script_part *part, const struct err *why)
@@ -368,11 +429,10 @@ bool script_omit_failed(struct script_part *part, const struct err *why)
     }
     if (o == NULL || !is_optional(o) || !script_does_not_bind(why))
         return false;
-    for (const struct dump_statement *s = g->script.items; s < part->failed; s++) {
-        if (s->of == o) /* it exists, and must not stay without its owner or privileges */
-            return false;
-    }
-    omit(run, o, why->msg);
+    if (creates_object(g, part->failed))
+        omit(run, o, why->msg);
+    else if (!omit_part(g, part->failed, why))
+        return false;
     part->failed = NULL;
     return true;
 }

@@ -1,5 +1,7 @@
 #include "sql/recovery/restore/captures.h"
 
+#include "base/text.h"
+#include "sql/bind/bind.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/matview.h"
@@ -31,6 +33,12 @@ bool restore_drops_reference(const struct restore_spec *r, const struct object *
            o->table->constraints[ref->at].foreign != NULL;
 }
 
+/* A partition is attached to its own table, whatever name that has today. */
+static bool is_attachment(const struct object *o, const struct ref *ref)
+{
+    return o->table != NULL && ref->part == PART_OBJECT && ref->id == o->table->partition_of;
+}
+
 struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
                                     const struct object *o, const struct catalog *now,
                                     struct arena *mem)
@@ -46,14 +54,15 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         uint32_t id_today;
 
         if (is == NULL || was->kind == OBJECT_SCHEMA || was->extension != NULL ||
-            restore_creates(r, then, was) || restore_drops_reference(r, o, &all.items[i]))
+            is_attachment(o, &all.items[i]) || restore_creates(r, then, was) ||
+            restore_drops_reference(r, o, &all.items[i]))
             continue;
         namesake = restore_namesake(then, was, now, mem);
         shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));
         id_today = pedigree_find(pedigree_of(then, was->id), all.items[i].column,
                                  pedigree_of(now, is->id));
         if (namesake != NULL && namesake != is)
-            found = (struct capture){.shown = shown};
+            found = found.is_gone ? found : (struct capture){.shown = shown};
         else if (was->table != NULL)
             column = captured_column(was->table, all.items[i].column, is->table, id_today);
         if (column == NULL)
@@ -61,8 +70,114 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         shown = arena_printf(mem, "column %s of %s", column, shown);
         if (visible_column(is->table, id_today) != NULL)
             return (struct capture){.shown = shown, .is_column = true};
-        if (found.shown == NULL)
+        if (!found.is_gone)
             found = (struct capture){.shown = shown, .is_gone = true};
     }
     return found;
+}
+
+/* One side of a comparison: an object, and the catalog that its text was bound by. */
+struct side {
+    const struct catalog *catalog;
+    const struct object *object;
+};
+
+/* Returns the name of the relation's column with this id, or of the next visible one from *io_at on
+ * if the id is 0; NULL if there is none. */
+static const char *column_name(const struct object *relation, uint32_t id, size_t *io_at)
+{
+    size_t n;
+    const struct column *all = object_columns(relation, &n);
+
+    for (; *io_at < n; ++*io_at) {
+        if (!all[*io_at].hidden && (id == 0 || all[*io_at].id == id))
+            return all[(*io_at)++].name;
+    }
+    return NULL;
+}
+
+static bool have_same_columns(const struct object *a, const struct object *b)
+{
+    size_t in_a = 0, in_b = 0;
+    const char *name;
+
+    do {
+        name = column_name(a, 0, &in_a);
+        if (!same_text(name, column_name(b, 0, &in_b)))
+            return false;
+    } while (name != NULL);
+    return true;
+}
+
+/* Returns NULL unless the reference is to one column of a relation in FROM. */
+static const char *used_column(const struct catalog *c, const struct ref *r)
+{
+    const struct object *relation = catalog_object_by_id(c, r->id);
+
+    return relation == NULL || r->column == 0 || r->form != REF_OBJECT
+               ? NULL
+               : column_name(relation, r->column, &(size_t){0});
+}
+
+static bool uses_column(struct side b, uint32_t relation, const char *name)
+{
+    const struct refs all = refs_of(b.catalog, b.object);
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        if (r->id == relation && same_text(used_column(b.catalog, r), name))
+            return true;
+    }
+    return false;
+}
+
+struct whole_row {
+    uint32_t relation;
+    bool is_used;
+};
+
+static void find_whole_row(void *arg, const char *sql, const struct bind_uses *uses)
+{
+    struct whole_row *row = arg;
+
+    (void)sql;
+    for (const struct bind_use *u = uses->items; u < uses->items + uses->n; u++)
+        row->is_used |= u->rte != NULL && u->rte->as_whole_row && u->object->id == row->relation;
+}
+
+/* Returns a column that only `b` uses, of a relation that has other columns on the other side; or
+ * NULL. A whole row rightly has the columns of its day. */
+static const char *unmatched_column(struct side b, struct side other, struct arena *mem)
+{
+    const struct refs all = refs_of(b.catalog, b.object);
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        const char *name = used_column(b.catalog, r);
+        const struct object *relation = catalog_object_by_id(b.catalog, r->id);
+        const struct object *same =
+            name != NULL ? restore_namesake(b.catalog, relation, other.catalog, mem) : NULL;
+        struct whole_row row = {r->id, false};
+
+        if (same == NULL || have_same_columns(relation, same) || uses_column(other, same->id, name))
+            continue;
+        refs_each_text(b.catalog, b.object, find_whole_row, &row);
+        if (!row.is_used)
+            return arena_printf(mem, "column %s of %s %s", name, object_noun(relation),
+                                names_show_full(b.catalog, relation, mem));
+    }
+    return NULL;
+}
+
+enum status restore_check_columns(const struct catalog *then, const struct object *was,
+                                  const struct catalog *now, const struct object *is,
+                                  struct arena *mem, struct err *err)
+{
+    const struct side source = {then, was}, restored = {now, is};
+    const char *gained = unmatched_column(restored, source, mem);
+    const char *lost = unmatched_column(source, restored, mem);
+
+    if (gained == NULL && lost == NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_COLUMN,
+                   "columns were added or dropped, so it would %s use %s",
+                   gained != NULL ? "now" : "no longer", gained != NULL ? gained : lost);
 }

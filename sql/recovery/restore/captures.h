@@ -17,10 +17,16 @@ struct capture {
 };
 
 /* Finds a name in `o` of the source whose bearer is not restored, and that another has today.
- * Renamed columns come first. */
+ * Renamed columns come first, and then replaced ones. */
 struct capture restore_find_capture(const struct restore_spec *r, const struct catalog *then,
                                     const struct object *o, const struct catalog *now,
                                     struct arena *mem);
+/* A text may still bind after a column was added or dropped, and then mean something else: a bare
+ * name or an alias finds another column, or a NATURAL JOIN compares others. Returns 42702 if that
+ * has happened to `is`, which was created from the text of the source's `was`. */
+enum status restore_check_columns(const struct catalog *then, const struct object *was,
+                                  const struct catalog *now, const struct object *is,
+                                  struct arena *mem, struct err *err) MRD_CHECKED;
 /* Does the reference belong to a foreign key that the request leaves out? */
 bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
                              const struct ref *ref);

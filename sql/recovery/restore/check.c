@@ -129,6 +129,24 @@ static bool keeps_values(enum sql_type from, int32_t from_typmod, enum sql_type 
     return type_kind(from) == type_kind(to) && (from_typmod == to_typmod || to_typmod < 0);
 }
 
+enum status restore_check_stored_types(const struct table *was, const struct table *is,
+                                       struct err *err)
+{
+    for (const struct column *from = was->columns; from < was->columns + was->n_columns; from++) {
+        int at = from->hidden ? -1 : table_column(is, from->name);
+        const struct column *to = at >= 0 ? &is->columns[at] : from;
+        bool is_narrower = is_integer(to->type)
+                               ? to->type < from->type
+                               : to->typmod >= 0 && (from->typmod < 0 || to->typmod < from->typmod);
+
+        if (is_narrower || !keeps_values(from->type, from->typmod, to->type, to->typmod))
+            return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
+                           "its column \"%s\" would have another type than its stored values",
+                           from->name);
+    }
+    return ST_OK;
+}
+
 static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is);
 
 static enum status refuse_attributes(const struct restore_check *c, const struct object *then,
@@ -315,12 +333,16 @@ static enum status probe_rows(const struct restore_check *c, const struct table 
 
     if (st == ST_OK)
         st = c->source->ops->next(c->source, &key, &value, err);
-    if (restore_is_too_old(st, err) && t->history_ns != 0 &&
+    if (restore_is_too_old(st, err) &&
         (c->request->kind == RESTORE_DATABASE || c->request->n_schemas > 0))
-        return err_hint(err,
-                        "Table %s has a history of its own. Restore the others WITH (skip = ...), "
-                        "or use a backup.",
-                        check_shown(c, catalog_object_by_id(c->then->catalog, t->id)));
+        return err_hint(
+            err,
+            t->history_ns != 0
+                ? "Table %s has a history of its own. Restore the others WITH (skip = ...), "
+                  "or use a backup."
+                : "The rows of table %s are gone. Use a backup, or try the others WITH (skip = "
+                  "...).",
+            check_shown(c, catalog_object_by_id(c->then->catalog, t->id)));
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 

@@ -42,6 +42,10 @@ enum status restore_check_types(const struct restore_check *c, size_t table,
 enum status restore_check_needs(const struct restore_check *c, const struct object *o,
                                 struct err *err) MRD_CHECKED;
 
+/* 42804 unless the columns that a materialized view's query has today hold all its values. */
+enum status restore_check_stored_types(const struct table *was, const struct table *is,
+                                       struct err *err) MRD_CHECKED;
+
 /* As TRUNCATE does, refuses to replace the rows of `t` unless those of all tables that reference it
  * are replaced too. */
 enum status restore_check_references(const struct restore_spec *r, const struct catalog *now,

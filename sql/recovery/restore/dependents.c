@@ -115,10 +115,13 @@ static bool has_changed_hands(const struct search *s, const struct dependent *d)
 static const char *why_no_place(const struct search *s, const struct object *o)
 {
     uint32_t schema = catalog_schema(s->now, catalog_schema_name(s->then, o->schema));
+    const struct object *owner = roles_by_id(s->then, o->owner);
     const struct index *ix;
 
     if (schema == 0)
         return "its schema does not exist";
+    if (owner != NULL && roles_find(s->now, NULL, owner->name) == NULL)
+        return "its owner does not exist";
     if (o->function == NULL && (catalog_object(s->now, schema, o->name) != NULL ||
                                 catalog_index(s->now, schema, o->name, &ix) != NULL))
         return "another one has taken its place";

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/row.h"
 #include "sql/recovery/restore/column_sequences.h"
 #include "sql/recovery/restore/rows.h"
@@ -47,12 +48,14 @@ out:
     return st;
 }
 
-bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
-                                const struct sequence_state *position)
+bool restore_sequence_is_behind(struct txn_space *space, const struct catalog *now, uint32_t role,
+                                const struct object *today, const struct sequence_state *position)
 {
     struct sequence_state state;
     struct err why;
 
+    if (role != 0 && (rights_held(now, role, today, false) & (RIGHT_SELECT | RIGHT_USAGE)) == 0)
+        return false;
     return restore_sequence_today(space, today->id, NULL, &state, &why) == ST_OK &&
            sequence_is_ahead(today->sequence, position, &state);
 }

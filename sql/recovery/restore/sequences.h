@@ -28,8 +28,9 @@ enum status restore_sequence_pass_column(struct restore_source *s, const struct 
  * transaction cannot hold a restore up. */
 enum status restore_sequence_today(struct txn_space *space, uint32_t id, const bool *cancel,
                                    struct sequence_state *out, struct err *err) MRD_CHECKED;
-/* Is a sequence of this cluster behind the position? False if it cannot be read. */
-bool restore_sequence_is_behind(struct txn_space *space, const struct object *today,
-                                const struct sequence_state *position);
+/* Is a sequence of this cluster behind the position? False if it cannot be read, or if the role
+ * may not read it, so that no warning shows it. Role 0 is a superuser. */
+bool restore_sequence_is_behind(struct txn_space *space, const struct catalog *now, uint32_t role,
+                                const struct object *today, const struct sequence_state *position);
 
 #endif

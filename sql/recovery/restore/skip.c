@@ -74,13 +74,17 @@ static enum status check_unneeded(const struct restore_check *c, const struct ob
 
         if (o->policy != NULL || o->trigger != NULL)
             o = catalog_object_by_id(then, o->schema);
-        if (l->ref->strength == REF_OWNER || is_foreign_key || restore_skips(c->request, o->id) ||
-            !is_restored(c, o))
+        /* A constraint trigger belongs to the table in its FROM too. */
+        if ((l->ref->strength == REF_OWNER && l->from->trigger == NULL) || is_foreign_key ||
+            restore_skips(c->request, o->id) || !is_restored(c, o))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                       "cannot skip %s %s, because %s %s needs it", object_noun(skipped),
                       check_shown(c, skipped), object_noun(o), check_shown(c, o));
-        return err_hint(err, "Skip both, or neither.");
+        return err_hint(
+            err, skipped->sequence != NULL
+                     ? "The sequence belongs to a skipped table. Skip both tables, or neither."
+                     : "Skip both, or neither.");
     }
     return ST_OK;
 }

@@ -361,7 +361,7 @@ static void warn_of_sequence(const struct restore_check *c, const struct object 
     struct err why;
 
     if (restore_sequence_read(c->source, then, &was, &why) == ST_OK &&
-        restore_sequence_is_behind(c->space, now, &was))
+        restore_sequence_is_behind(c->space, c->now, c->request->role, now, &was))
         c->warn(c->arg, arena_printf(c->then->mem,
                                      "sequence %s is behind its position at the source, %lld; "
                                      "advance it with setval()",
@@ -467,8 +467,9 @@ static void warn_of_captures(const struct restore_check *c)
         if (whole == NULL || !restore_spec_has(c->request, whole->id))
             continue;
         found = restore_find_capture(c->request, then, o, c->now, c->then->mem);
-        /* The job leaves out a view or function that would get another column. */
-        if (found.shown != NULL &&
+        /* The job leaves out a view or function that would get another column, and closes
+         * such a policy. */
+        if (found.shown != NULL && !(found.is_gone && o->policy != NULL) &&
             !(found.is_column && (object_query(o) != NULL || o->function != NULL)))
             c->warn(c->arg,
                     arena_printf(
