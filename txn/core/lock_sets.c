@@ -291,3 +291,12 @@ void lock_each_held(const struct lock_owner *o, void (*fn)(void *arg, const stru
                                         .since_mono = l->since_mono});
     }
 }
+
+size_t lock_count_from(const struct lock_owner *o, struct bytes key)
+{
+    size_t n = 0;
+
+    for (const struct lock *l = o->held; l != NULL; l = l->next)
+        n += bytes_cmp(key, l->end) < 0;
+    return n;
+}

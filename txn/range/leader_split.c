@@ -148,18 +148,25 @@ static enum status insist_on_quiet(struct leader *l, group_id child, struct lead
     return st;
 }
 
+struct lock_count {
+    struct bytes from;
+    size_t n;
+};
+
 static void count_locks(void *arg, struct idnode *n)
 {
-    *(size_t *)arg += KEYTREE_OWNER(n, struct ltxn, node)->owner.n_held;
+    struct lock_count *c = arg;
+
+    c->n += lock_count_from(&KEYTREE_OWNER(n, struct ltxn, node)->owner, c->from);
 }
 
 /* T31: the replication worker adopts the carried locks, and meanwhile renews no lease. */
-static enum status check_few_locks(struct leader *l, struct err *err)
+static enum status check_few_locks(struct leader *l, struct bytes at, struct err *err)
 {
-    size_t n_locks = 0;
+    struct lock_count carried = {.from = at};
 
-    idmap_each(&l->txns, count_locks, &n_locks);
-    if (n_locks <= CARRIED_LOCKS_MAX || !leader_retains_locks(l))
+    idmap_each(&l->txns, count_locks, &carried);
+    if (carried.n <= CARRIED_LOCKS_MAX || !leader_retains_locks(l))
         return ST_OK;
     (void)err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
                   "cannot split tablet %llu now: open transactions hold more than %d locks in it",
@@ -196,7 +203,7 @@ static enum status split_locked(struct leader *l, const struct leader_cut *cut,
                      "the tablet's boundaries have changed");
         goto out;
     }
-    TRY(check_few_locks(l, err));
+    TRY(check_few_locks(l, at, err));
     if (!MUTATED(cache_split_does_not_wait) && leader_awaits_all_leases_locked(l, w))
         goto out;
     if (cut->stays)
