@@ -8,6 +8,7 @@
 #include "sql/catalog/catalog_int.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/roles.h"
 #include "sql/parse/collation.h"
 #include "sql/parse/deparse.h"
 #include "sql/reject.h"
@@ -200,6 +201,18 @@ enum status collation_find(const struct catalog *c, const struct search_path *pa
     return ST_OK;
 }
 
+/* The owners of all databases would share the limit of pg_database_owner, so its member pays. */
+uint32_t collation_payer(const struct catalog *c, uint32_t owner, uint32_t schema)
+{
+    const struct object member = {.kind = OBJECT_COLLATION, .schema = schema};
+    const struct object *database;
+
+    if (owner != ROLES_DATABASE_OWNER_ID)
+        return owner;
+    database = catalog_object_by_id(c, catalog_home(c, &member));
+    return database != NULL ? database->owner : CATALOG_SUPERUSER;
+}
+
 enum status collation_collator(const struct catalog *c, uint32_t id, unsigned *out, struct err *err)
 {
     struct named_collation k;
@@ -213,7 +226,9 @@ enum status collation_collator(const struct catalog *c, uint32_t id, unsigned *o
     if (!k.def.by_icu)
         return ST_OK;
     return collator_open(k.def.locale, k.def.deterministic,
-                         k.object != NULL ? k.object->owner : COLLATOR_UNCHARGED, out, err);
+                         k.object != NULL ? collation_payer(c, k.object->owner, k.object->schema)
+                                          : COLLATOR_UNCHARGED,
+                         out, err);
 }
 
 void collation_put_name(struct buf *out, uint32_t id)

@@ -46,6 +46,8 @@ const char *collation_schema_name(const struct catalog *c, const struct named_co
 uint32_t collation_object_id(uint32_t id);
 /* Returns whether a descriptor may hold the id. */
 bool collation_id_is_valid(uint32_t id);
+/* Returns the role that is charged for the ICU locale of a collation with this owner and schema. */
+uint32_t collation_payer(const struct catalog *c, uint32_t owner, uint32_t schema);
 /* Sets *out to 0 if it orders by bytes. 42704 if it is gone, or this node's ICU lacks it. */
 enum status collation_collator(const struct catalog *c, uint32_t id, unsigned *out,
                                struct err *err) MRD_CHECKED;

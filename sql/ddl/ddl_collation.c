@@ -77,11 +77,11 @@ out:
     return st;
 }
 
-static enum status take_version(struct collation *io, uint32_t owner, struct err *err)
+static enum status take_version(struct collation *io, uint32_t payer, struct err *err)
 {
     unsigned collator;
     enum status st =
-        io->by_icu ? collator_open(io->locale, io->deterministic, owner, &collator, err) : ST_OK;
+        io->by_icu ? collator_open(io->locale, io->deterministic, payer, &collator, err) : ST_OK;
 
     if (st == ST_OK)
         io->version = io->by_icu ? collator_version(collator) : "";
@@ -105,7 +105,7 @@ static enum status define(const struct change *c, const struct collation_stmt *s
     if (out->by_icu && c->catalog->stores_bytes)
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "current database's encoding is not supported with this provider");
-    TRY(take_version(out, c->owner, err));
+    TRY(take_version(out, collation_payer(c->catalog, c->owner, c->schema), err));
     if (s->version != NULL)
         out->version = s->version;
 out:
@@ -209,7 +209,7 @@ static enum status refresh(struct change *c, const struct object *old, struct er
     struct object o = *old;
     enum status st;
 
-    TRY(take_version(&k, old->owner, err));
+    TRY(take_version(&k, collation_payer(c->catalog, old->owner, old->schema), err));
     if (strcmp(k.version, old->collation->version) == 0) {
         ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "version has not changed");
         return ST_OK;
