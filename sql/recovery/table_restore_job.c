@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "recovery/backup/backups.h"
+#include "recovery/format/database_folder.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/regions.h"
@@ -142,8 +143,8 @@ out:
 }
 
 /* A later backup that cannot be read must not keep an earlier one from being restored. */
-static enum status look_at_newest_backup(struct restore_run *run, const struct txn_patience *how,
-                                         struct err *err)
+static enum status look_at_newest_backup(struct restore_run *run, bool is_foreign,
+                                         const struct txn_patience *how, struct err *err)
 {
     struct restore_spec newest = run->request;
     struct restore_source *source = NULL;
@@ -153,7 +154,7 @@ static enum status look_at_newest_backup(struct restore_run *run, const struct t
     st = open_as_it_was(run->db, &newest, how, &source, err);
     if (st == ST_OK && source->ts > run->request.ts) {
         st = later_positions_from(&run->later, source, err);
-        if (!run->request.same_cluster) /* no history tells what happened in between */
+        if (is_foreign) /* no history tells what happened in between */
             later_positions_doubt_changed(&run->later, source->all);
     }
     restore_source_close(source);
@@ -162,6 +163,28 @@ static enum status look_at_newest_backup(struct restore_run *run, const struct t
     restore_warn(run, "sequences may repeat values, because the newest backup cannot be read: %s",
                  err->msg);
     return job_task_check(run->task, err);
+}
+
+/* The cluster that this one was restored from has the same ids, but it may have gone on beyond the
+ * restored time, which the history here does not show. */
+static enum status look_at_backups(struct restore_run *run, const struct txn_patience *how,
+                                   struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    struct backup_folder own;
+    bool is_foreign, is_needed = false;
+    enum status st;
+
+    TRY(backups_own_folder(run->db->opts.backups, r->destination, how->cancel, &run->mem, &own,
+                           err));
+    is_foreign = strcmp(database_folder_cluster(r->cluster_id, &run->mem), own.cluster_id) != 0;
+    for (const struct later_position *p = run->later.items; p < run->later.items + run->later.n;
+         p++)
+        is_needed |= is_foreign || (p->is_restored && !p->is_complete);
+    if (is_needed)
+        st = look_at_newest_backup(run, is_foreign, how, err);
+out:
+    return st;
 }
 
 enum status restore_find_position(struct restore_run *run, const struct object *was,
@@ -236,15 +259,12 @@ enum status restore_find_later_positions(struct restore_run *run, struct err *er
 {
     const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
     const struct restore_spec *r = &run->request;
-    bool is_complete = true;
     enum status st = ST_OK;
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
     TRY(later_positions_from_history(&run->later, r, run->source, run->db->opts.space, &how, err));
-    for (size_t i = 0; i < run->later.n; i++)
-        is_complete &= run->later.items[i].is_complete || !run->later.items[i].is_restored;
-    if (!is_complete && r->destination[0] != '\0' && !r->latest)
-        TRY(look_at_newest_backup(run, &how, err));
+    if (r->destination[0] != '\0' && !r->latest)
+        TRY(look_at_backups(run, &how, err));
     if (r->inert)
         return ST_OK;
     warn_of_doubts(run);
