@@ -10,6 +10,8 @@
 #include "sql/exec/exec_route.h"
 #include "sql/exec/exec_trigger.h"
 #include "sql/limits.h"
+#include "sql/types/numeric.h"
+#include "sql/types/type_ops.h"
 #include "txn/gateway/prefetch.h"
 
 /* NO ACTION and RESTRICT */
@@ -483,6 +485,32 @@ static bool action_assigns(const void *event, uint16_t column)
     return false;
 }
 
+/* Values of a fixed size count as one byte, so replacing one by another is no growth. */
+static size_t row_weight(const struct table *t, const struct datum *row)
+{
+    size_t bytes = 0;
+
+    for (const struct datum *d = row; d < row + t->n_columns; d++) {
+        if (d->null)
+            continue;
+        bytes += type_ops(d->type)->form == FORM_BYTES     ? d->s.len
+                 : type_ops(d->type)->form == FORM_NUMERIC ? numeric_size(d->n)
+                                                           : 1;
+    }
+    return bytes;
+}
+
+/* A DELETE must work above a storage quota, so only an action that enlarges a row is refused. */
+static enum status check_growth(const struct foreign *f, const struct table *t,
+                                const struct datum *old, const struct datum *fresh, struct err *err)
+{
+    const struct func_catalog *session = f->e.env->catalog;
+
+    return session != NULL && row_weight(t, fresh) > row_weight(t, old)
+               ? session->check_storage(session->arg, t->id, err)
+               : ST_OK;
+}
+
 static enum status change_child(struct foreign *f, const struct event *e, struct action_triggers *a,
                                 struct datum *old, struct err *err)
 {
@@ -522,6 +550,7 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
         TRY(rules_complete(&rules, fresh, err));
     else
         TRY(rules_complete_update(&rules, action_assigns, e, fresh, err));
+    TRY(check_growth(f, t, old, fresh, err));
     if (e->link->constraint->parent_id != 0 && f->e.run != NULL)
         TRY(rules_fit_partition(&rules, fresh, &stays, err));
     if (!stays)

@@ -636,6 +636,7 @@ void session_open_facts(struct session *s)
                                      .reset_statements = session_reset_statements,
                                      .reset_usage = session_reset_usage,
                                      .size = session_size,
+                                     .check_storage = session_check_growth,
                                      .cache_call = session_cache_call,
                                      .partitions = partitions,
                                      .blockers = blockers,

@@ -118,6 +118,16 @@ enum status session_check_storage(struct session *s, const struct bound *bound, 
     return c.st;
 }
 
+enum status session_check_growth(void *session, uint32_t table, struct err *err)
+{
+    struct session *s = session;
+    struct storage_check c = {s, ST_OK, err};
+
+    if (tenancy_may_be_limited(&s->tenancy))
+        check_access(&c, catalog_object_by_id(s->catalog, table), RIGHT_UPDATE);
+    return c.st;
+}
+
 /* Sizes */
 
 static enum status find_database(const struct catalog *all, const struct func_named *of,

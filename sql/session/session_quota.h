@@ -23,6 +23,8 @@ enum status session_check_storage(struct session *s, const struct bound *bound,
 /* Charges the CPU used so far, and sleeps until the tenant's share has earned it. */
 void session_throttle(void *session);
 
+/* Implements func_catalog.check_storage. */
+enum status session_check_growth(void *session, uint32_t table, struct err *err) MRD_CHECKED;
 /* Implements func_catalog.size. */
 enum status session_size(void *session, enum func_size what, const struct func_named *of,
                          int64_t *out_bytes, struct err *err) MRD_CHECKED;

@@ -272,6 +272,8 @@ struct func_catalog {
     /* Measures stored bytes. Returns ST_NOTFOUND if no object has the oid. */
     enum status (*size)(void *arg, enum func_size what, const struct func_named *of,
                         int64_t *out_bytes, struct err *err);
+    /* Returns 53400 if the table's owner or its database has no storage left. */
+    enum status (*check_storage)(void *arg, uint32_t table, struct err *err);
     /* Discards statement statistics on all nodes. An argument of 0 matches everything. */
     enum status (*reset_statements)(void *arg, int64_t role_oid, int64_t database_oid,
                                     int64_t fingerprint, struct err *err);
