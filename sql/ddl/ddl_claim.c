@@ -296,6 +296,21 @@ static void take_twins_of_members(struct change *c, const struct catalog_writes 
     }
 }
 
+/* Definitions hold a role's id, so only changes that use one of its two names conflict. */
+static void take_twin_of_renamed(struct change *c, struct uses *io_writes)
+{
+    struct uses rows = {.lists = true};
+
+    for (size_t i = 0; i < io_writes->n; i++) {
+        catalog_row row = io_writes->rows[i];
+
+        uses_add(&c->claims->seen, row);
+        uses_add(&rows, row_is_name(row) ? row : twin_of(c, row));
+    }
+    uses_fini(io_writes);
+    *io_writes = rows;
+}
+
 enum status ddl_claim_all(struct change *c, struct err *err)
 {
     struct catalog *all = catalog_of_database(c->catalog, 0);
@@ -316,6 +331,8 @@ enum status ddl_claim_all(struct change *c, struct err *err)
         take_twins(c, all, &changed);
     else if (s != NULL && s->kind == STMT_ROLE && s->role->act == ROLE_DROP)
         take_twins_of_members(c, &w, &changed);
+    else if (s != NULL && s->kind == STMT_ROLE && s->role->act == ROLE_RENAME)
+        take_twin_of_renamed(c, &changed);
     TRY(claim(c, &changed, changes_only_rights(s), database, err));
 out:
     uses_fini(&changed);
