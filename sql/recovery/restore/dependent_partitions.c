@@ -18,10 +18,21 @@ static const struct object *counterpart(const struct catalogs *s, const struct o
     return dependent_counterpart(s->request, s->then, s->now, was, s->mem);
 }
 
+static void put_trigger_comment(const struct catalogs *s, const struct object *then,
+                                const struct object *table, const struct object *now,
+                                struct buf *out)
+{
+    const struct object *text = catalog_object(s->then, then->id, "");
+
+    if (text != NULL && catalog_object(s->now, now->id, "") == NULL)
+        buf_printf(out, "COMMENT ON TRIGGER %s ON %s IS %s;", dump_ident(trigger_name(now), s->mem),
+                   names_show_full(s->now, table, s->mem), dump_literal(text->comment, s->mem));
+}
+
 /* Covers `was` and the partitions below it. `root` is the trigger that they inherit. One that was
  * in its state has taken today's. */
-static void put_trigger_states(const struct catalogs *s, const struct object *was,
-                               const struct object *root, struct buf *out)
+static void put_inherited_triggers(const struct catalogs *s, const struct object *was,
+                                   const struct object *root, struct buf *out)
 {
     const struct object *is = counterpart(s, was);
     const struct object *then = catalog_object(s->then, was->id, root->name);
@@ -33,6 +44,8 @@ static void put_trigger_states(const struct catalogs *s, const struct object *wa
 
     if (then == NULL || now == NULL || t == NULL)
         return;
+    if (then->trigger->inherited && now->trigger->inherited)
+        put_trigger_comment(s, then, is, now, out);
     if (then->trigger->inherited && now->trigger->inherited &&
         then->trigger->state != root->trigger->state &&
         then->trigger->state != now->trigger->state) {
@@ -42,8 +55,8 @@ static void put_trigger_states(const struct catalogs *s, const struct object *wa
         buf_printf(out, "%s;", dump_trigger_state(s->now, is, &renamed, s->mem));
     }
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
-        put_trigger_states(s, catalog_object_by_id(s->then, t->partitioning->items[i].table), root,
-                           out);
+        put_inherited_triggers(s, catalog_object_by_id(s->then, t->partitioning->items[i].table),
+                               root, out);
 }
 
 struct table_index {
@@ -140,11 +153,11 @@ const char *dependent_partitions_sql(const struct dependent *d, const struct res
         const struct trigger_list all = triggers_of(then, d->object->id);
 
         for (size_t i = 0; i < all.n; i++)
-            put_trigger_states(&s, d->item, all.items[i], &sql);
+            put_inherited_triggers(&s, d->item, all.items[i], &sql);
         put_disinherited(&s, d->item, &sql);
         put_defaults(&s, d, &sql);
     } else if (d->kind == DEPENDENT_RULE && d->item->trigger != NULL) {
-        put_trigger_states(&s, d->object, d->item, &sql);
+        put_inherited_triggers(&s, d->object, d->item, &sql);
     } else if (d->kind == DEPENDENT_INDEX) {
         const struct index *ix = &d->object->table->indexes[d->at];
         const struct object *is = counterpart(&s, d->object);
