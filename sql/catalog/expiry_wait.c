@@ -2,8 +2,13 @@
 
 #include <stdlib.h>
 
+#include "base/arena_array.h"
+#include "base/text.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
+
+/* The number of foreign keys. */
 
 /* The interleaving of a dump's table counts only once its rows are there and it is validated. */
 static size_t count_references(const struct catalog *c, const struct table *t)
@@ -11,65 +16,224 @@ static size_t count_references(const struct catalog *c, const struct table *t)
     return t->n_references - table_awaited_children(c, t);
 }
 
-static size_t count_delete_triggers(const struct catalog *c, const struct table *t)
+static bool is_count(const char *record, struct arena *mem)
 {
-    const struct trigger_list all = triggers_of(c, t->id);
-    size_t n = 0;
+    struct datum n;
 
-    for (size_t i = 0; i < all.n; i++)
-        n += (all.items[i]->trigger->events & TRIGGER_DELETE) != 0;
-    return n;
+    return datum_from_text(TYPE_INT4, bytes_str(record), mem, &n, NULL) == ST_OK && n.i >= 0;
 }
 
-static size_t count_guards(const struct catalog *c, const struct table *t)
+static const char *lack_of_references(const struct catalog *c, const struct table *t,
+                                      const char *record, struct arena *mem)
 {
-    struct uses reached = {.lists = true};
-    size_t n = 0;
+    size_t awaited = strtoul(record, NULL, 10), present = count_references(c, t);
 
-    uses_add(&reached, t->id);
-    for (size_t at = 0; at < reached.n; at++) {
-        const struct table *from = at == 0 ? t : catalog_table_by_id(c, (uint32_t)reached.rows[at]);
+    return awaited > present
+               ? arena_printf(mem, "has %zu of the %zu foreign keys", present, awaited)
+               : NULL;
+}
 
-        n += count_delete_triggers(c, from);
-        if (at > 0)
-            n += count_references(c, from);
-        for (const struct reference *r = from->references;
-             r < from->references + from->n_references; r++) {
-            const struct table *child = catalog_table_by_id(c, r->child);
-            const struct constraint *k =
-                child != NULL ? table_constraint_by_id(child, r->constraint) : NULL;
+static const char *widen_references(const struct catalog *c, const struct table *t,
+                                    const char *record, struct arena *mem)
+{
+    size_t awaited = strtoul(record, NULL, 10), present = count_references(c, t);
 
-            if (k != NULL && k->foreign->on_delete == FK_CASCADE)
-                uses_add(&reached, child->id);
-        }
+    return awaited + present > 0 ? arena_printf(mem, "%zu", awaited > present ? awaited : present)
+                                 : NULL;
+}
+
+/* The list of guards. */
+
+struct guards {
+    const char **items; /* several may be equal */
+    size_t n;
+    struct arena *mem;
+};
+
+static void guards_add(struct guards *all, const char *item)
+{
+    ARENA_EXTEND(all->mem, all->items, all->n);
+    all->items[all->n++] = item;
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static struct guards sorted(struct guards all)
+{
+    if (all.n > 1)
+        qsort(all.items, all.n, sizeof *all.items, by_text);
+    return all;
+}
+
+static struct guards guards_parse(const char *record, struct arena *mem)
+{
+    struct guards all = {.mem = mem};
+
+    while (*record != '\0') {
+        size_t len = strcspn(record, ",");
+
+        guards_add(&all, arena_printf(mem, "%.*s", (int)len, record));
+        record += len + (record[len] == ',');
     }
-    uses_fini(&reached);
-    return n;
+    return sorted(all);
 }
+
+/* A walk over the tables whose rows a delete from `root` may delete or update. */
+struct walk {
+    const struct catalog *catalog;
+    const struct table *root;
+    struct uses deleted, updated;
+    struct guards found;
+};
+
+static void note_guard(struct walk *w, const char *kind, const struct table *of)
+{
+    char *item = arena_printf(w->found.mem, "%s:%s", kind, of->id == w->root->id ? "" : of->name);
+
+    for (char *comma = strchr(item, ','); comma != NULL; comma = strchr(comma, ','))
+        *comma = '_';
+    guards_add(&w->found, item);
+}
+
+static void note_references(struct walk *w, const struct table *t, bool is_deleted)
+{
+    for (const struct reference *r = t->references; r < t->references + t->n_references; r++) {
+        const struct table *child = catalog_table_by_id(w->catalog, r->child);
+        const struct constraint *k =
+            child != NULL ? table_constraint_by_id(child, r->constraint) : NULL;
+        enum fk_action action;
+
+        if (k == NULL)
+            continue;
+        if (!is_awaited_interleaving(k) && !constraint_is_tentative(k))
+            note_guard(w, "key", child);
+        action = is_deleted ? k->foreign->on_delete : k->foreign->on_update;
+        if (action != FK_NO_ACTION && action != FK_RESTRICT)
+            uses_add(is_deleted && action == FK_CASCADE ? &w->deleted : &w->updated, child->id);
+    }
+}
+
+static void visit(struct walk *w, uint32_t id, enum trigger_event event)
+{
+    const struct table *t = id == w->root->id ? w->root : catalog_table_by_id(w->catalog, id);
+    const struct trigger_list triggers = triggers_of(w->catalog, id);
+
+    for (size_t i = 0; i < triggers.n; i++) {
+        if ((triggers.items[i]->trigger->events & event) != 0)
+            note_guard(w, "trigger", t);
+    }
+    for (size_t i = 0; event == TRIGGER_UPDATE && i < t->n_constraints; i++) {
+        if (!constraint_is_tentative(&t->constraints[i]))
+            note_guard(w, "constraint", t);
+    }
+    for (size_t i = 1; event == TRIGGER_UPDATE && i < t->n_indexes; i++) {
+        if (t->indexes[i].unique)
+            note_guard(w, "constraint", t);
+    }
+    note_references(w, t, event == TRIGGER_DELETE);
+}
+
+static struct guards guards_of(const struct catalog *c, const struct table *t, struct arena *mem)
+{
+    struct walk w = {c, t, .deleted.lists = true, .updated.lists = true, .found.mem = mem};
+
+    uses_add(&w.deleted, t->id);
+    for (size_t i = 0; i < w.deleted.n; i++)
+        visit(&w, (uint32_t)w.deleted.rows[i], TRIGGER_DELETE);
+    for (size_t i = 0; i < w.updated.n; i++)
+        visit(&w, (uint32_t)w.updated.rows[i], TRIGGER_UPDATE);
+    uses_fini(&w.deleted);
+    uses_fini(&w.updated);
+    return sorted(w.found);
+}
+
+/* Both lists are sorted, and so is the result. */
+static struct guards guards_without(struct guards all, struct guards present)
+{
+    struct guards rest = {.mem = all.mem};
+    size_t at = 0;
+
+    for (size_t i = 0; i < all.n; i++) {
+        while (at < present.n && strcmp(present.items[at], all.items[i]) < 0)
+            at++;
+        if (at < present.n && strcmp(present.items[at], all.items[i]) == 0)
+            at++;
+        else
+            guards_add(&rest, all.items[i]);
+    }
+    return rest;
+}
+
+static bool is_list_of_guards(const char *record, struct arena *mem)
+{
+    const struct guards all = guards_parse(record, mem);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct bytes item = bytes_str(all.items[i]);
+
+        if (!bytes_starts(item, bytes_str("key:")) && !bytes_starts(item, bytes_str("trigger:")) &&
+            !bytes_starts(item, bytes_str("constraint:")))
+            return false;
+    }
+    return true;
+}
+
+static const char *lack_of_guards(const struct catalog *c, const struct table *t,
+                                  const char *record, struct arena *mem)
+{
+    const struct guards missing = guards_without(guards_parse(record, mem), guards_of(c, t, mem));
+
+    return missing.n > 0 ? arena_printf(mem, "lacks %s", missing.items[0]) : NULL;
+}
+
+static const char *widen_guards(const struct catalog *c, const struct table *t, const char *record,
+                                struct arena *mem)
+{
+    struct guards all = guards_of(c, t, mem);
+    const struct guards missing = guards_without(guards_parse(record, mem), all);
+    struct buf text = {0};
+
+    for (size_t i = 0; i < missing.n; i++)
+        guards_add(&all, missing.items[i]);
+    all = sorted(all);
+    for (size_t i = 0; i < all.n; i++)
+        buf_printf(&text, "%s%s", i > 0 ? "," : "", all.items[i]);
+    return all.n > 0 ? buf_finish(&text, mem) : NULL;
+}
+
+/* Both. */
 
 const struct expiry_wait expiry_waits[EXPIRY_WAITS] = {
-    [WAIT_FOR_REFERENCES] = {"ttl_awaits_references", AWAITED_REFERENCES_OBJECT, "foreign keys",
-                             "the foreign keys that referred to it", count_references},
-    [WAIT_FOR_GUARDS] = {"ttl_awaits_guards", AWAITED_GUARDS_OBJECT, "triggers and foreign keys",
-                         "the triggers and foreign keys that its deletes reached", count_guards}};
+    [WAIT_FOR_REFERENCES] = {"ttl_awaits_references", AWAITED_REFERENCES_OBJECT,
+                             "Specify the number of foreign keys to wait for.",
+                             "the foreign keys that referred to it", is_count, lack_of_references,
+                             widen_references},
+    [WAIT_FOR_GUARDS] = {"ttl_awaits_guards", AWAITED_GUARDS_OBJECT,
+                         "Specify a list such as 'key:orders,trigger:orders'.",
+                         "the triggers and constraints that its deletes reached", is_list_of_guards,
+                         lack_of_guards, widen_guards}};
 
-size_t expiry_recorded(const struct expiry_wait *w, const struct catalog *c, const struct table *t)
+const char *expiry_recorded(const struct expiry_wait *w, const struct catalog *c,
+                            const struct table *t)
 {
     const struct object *o = catalog_object(c, t->id, w->object);
 
-    return o == NULL ? 0 : strtoul(o->comment, NULL, 10);
+    return o == NULL ? "" : o->comment;
 }
 
-size_t expiry_awaited(const struct expiry_wait *w, const struct catalog *c, const struct table *t)
+const char *expiry_lack(const struct expiry_wait *w, const struct catalog *c, const struct table *t,
+                        struct arena *mem)
 {
-    size_t recorded = expiry_recorded(w, c, t);
+    const char *record = expiry_recorded(w, c, t);
 
-    return recorded > 0 && recorded > w->count(c, t) ? recorded : 0;
+    return record[0] != '\0' ? w->lack(c, t, record, mem) : NULL;
 }
 
-size_t expiry_expected(const struct expiry_wait *w, const struct catalog *c, const struct table *t)
+const char *expiry_expected(const struct expiry_wait *w, const struct catalog *c,
+                            const struct table *t, struct arena *mem)
 {
-    size_t recorded = expiry_recorded(w, c, t), present = w->count(c, t);
-
-    return recorded > present ? recorded : present;
+    return w->widen(c, t, expiry_recorded(w, c, t), mem);
 }

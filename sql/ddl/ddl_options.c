@@ -150,16 +150,25 @@ static enum status check_ttl(const struct table *t, struct err *err)
     return ST_OK;
 }
 
-/* n = 0 ends the wait. */
+/* A NULL record ends the wait. */
 static enum status put_wait(struct change *c, const struct table *t, const struct expiry_wait *w,
-                            int64_t n, struct err *err)
+                            const char *record, struct err *err)
 {
-    return ddl_put_text(c, OBJECT_COMMENT, t->id, w->object,
-                        n > 0 ? arena_printf(c->mem, "%lld", (long long)n) : NULL, err);
+    return ddl_put_text(c, OBJECT_COMMENT, t->id, w->object, record, err);
+}
+
+static enum status end_waits(struct change *c, const struct table *t, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < EXPIRY_WAITS; i++)
+        st = put_wait(c, t, &expiry_waits[i], NULL, err);
+    return st;
 }
 
 /* Returns the wait that the object records, if that has been satisfied; otherwise NULL. */
-static const struct expiry_wait *satisfied_wait(const struct catalog *c, const struct object *o)
+static const struct expiry_wait *satisfied_wait(const struct catalog *c, const struct object *o,
+                                                struct arena *mem)
 {
     for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
         const struct table *t;
@@ -167,7 +176,7 @@ static const struct expiry_wait *satisfied_wait(const struct catalog *c, const s
         if (o->kind != OBJECT_COMMENT || strcmp(o->name, w->object) != 0)
             continue;
         t = catalog_table_by_id(c, o->schema);
-        return t != NULL && expiry_awaited(w, c, t) == 0 ? w : NULL;
+        return t != NULL && expiry_lack(w, c, t, mem) == NULL ? w : NULL;
     }
     return NULL;
 }
@@ -182,7 +191,7 @@ enum status ddl_follow_expiry_waits(struct change *c, struct err *err)
     enum status st = ST_OK;
 
     for (const struct object *o = before->objects; o < before->objects + before->n_objects; o++) {
-        const struct expiry_wait *w = satisfied_wait(before, o);
+        const struct expiry_wait *w = satisfied_wait(before, o, c->mem);
         const struct table *t;
 
         if (w == NULL)
@@ -190,8 +199,9 @@ enum status ddl_follow_expiry_waits(struct change *c, struct err *err)
         if (after == NULL)
             TRY(ddl_catalog_so_far(c, &after, err));
         t = catalog_table_by_id(after, o->schema);
-        if (t != NULL && expiry_awaited(w, after, t) == expiry_recorded(w, before, t))
-            TRY(put_wait(c, t, w, 0, err));
+        if (t != NULL && strcmp(expiry_recorded(w, after, t), o->comment) == 0 &&
+            expiry_lack(w, after, t, c->mem) != NULL)
+            TRY(put_wait(c, t, w, NULL, err));
     }
 out:
     catalog_unref(after);
@@ -211,13 +221,13 @@ enum status ddl_follow_ttl(struct change *c, const struct table *was, const stru
         (!had_ttl || table_primary_key(was) != NULL))
         ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
                    "rows of table \"%s\" will not expire until it has a primary key", t->name);
-    for (size_t i = 0; had_ttl && t->ttl_column == 0 && i < EXPIRY_WAITS; i++)
-        TRY(put_wait(c, t, &expiry_waits[i], 0, err));
+    if (had_ttl && t->ttl_column == 0)
+        TRY(end_waits(c, t, err));
     /* Release 0.2.0 expects this record to end with the wait. But an interleaved child refers to
      * the table before its rows are loaded. */
     if (had_ttl && !t->has_inner && t->n_references > was->n_references &&
-        t->n_references >= expiry_recorded(keys, c->catalog, t))
-        st = put_wait(c, t, keys, 0, err);
+        expiry_lack(keys, c->catalog, t, c->mem) == NULL)
+        st = put_wait(c, t, keys, NULL, err);
 out:
     return st;
 }
@@ -235,18 +245,22 @@ static enum status set_awaited(struct change *c, const struct table *t,
                                const struct table_option *o, bool resets, struct err *err)
 {
     const struct expiry_wait *w = wait_of_option(o);
-    struct datum n = {.i = 0};
+    const char *record = NULL;
 
-    if (!resets &&
-        (o->value == NULL || o->value->kind != EXPR_CONST || o->value->konst.value.null ||
-         datum_from_text(TYPE_INT4, datum_text(&o->value->konst.value, c->mem), c->mem, &n, NULL) !=
-             ST_OK ||
-         n.i < 0)) {
+    /* Scripts for release 0.2.0 reset only the one option that it has. */
+    if (resets)
+        return end_waits(c, t, err);
+    if (o->value != NULL && o->value->kind == EXPR_CONST && !o->value->konst.value.null) {
+        struct bytes text = datum_text(&o->value->konst.value, c->mem);
+
+        record = arena_strndup(c->mem, (const char *)text.ptr, text.len);
+    }
+    if (record == NULL || !w->is_valid(record, c->mem)) {
         (void)reject_at(err, o->name.pos, SQLSTATE_INVALID_PARAMETER_VALUE,
                         "invalid value for option \"%s\"", o->name.name);
-        return err_hint(err, "Specify the number of %s to wait for.", w->counted);
+        return err_hint(err, "%s", w->hint);
     }
-    return put_wait(c, t, w, (size_t)n.i > w->count(c->catalog, t) ? n.i : 0, err);
+    return put_wait(c, t, w, w->lack(c->catalog, t, record, c->mem) != NULL ? record : NULL, err);
 }
 
 static enum status check_no_oids(struct change *c, const struct table_option *o, struct err *err)

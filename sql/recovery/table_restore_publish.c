@@ -420,12 +420,14 @@ enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct
         if (is->ttl_column == 0 || (was != NULL && was->ttl_column != 0))
             continue;
         for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
-            if (expiry_awaited(w, now, is) > 0)
-                restore_warn(run,
-                             "the rows of table %s do not expire until %s are back; to end that, "
-                             "use ALTER TABLE ... RESET (%s)",
-                             names_show_full(now, catalog_object_by_id(now, is->id), &run->mem),
-                             w->missing, w->option);
+            if (expiry_lack(w, now, is, &run->mem) == NULL)
+                continue;
+            restore_warn(run,
+                         "the rows of table %s do not expire until %s are back; to end that, "
+                         "use ALTER TABLE ... RESET (%s)",
+                         names_show_full(now, catalog_object_by_id(now, is->id), &run->mem),
+                         w->missing, w->option);
+            break;
         }
     }
     return st;

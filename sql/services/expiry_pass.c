@@ -252,11 +252,10 @@ const char *pass_obstacle(const struct expiry *x, const struct table *t)
     if (expiry_key(t) == NULL)
         return "has no primary key";
     for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
-        size_t awaited = expiry_awaited(w, x->catalog, t);
+        const char *lack = expiry_lack(w, x->catalog, t, x->slice->mem);
 
-        if (awaited > 0)
-            return arena_printf(x->slice->mem, "has %zu of the %zu %s of %s",
-                                w->count(x->catalog, t), awaited, w->counted, w->option);
+        if (lack != NULL)
+            return arena_printf(x->slice->mem, "%s of %s", lack, w->option);
     }
     return NULL;
 }

@@ -191,10 +191,10 @@ static void add_table(struct options *o, const struct object *table)
         add_span(o, "ttl", t->ttl_us);
         add(o, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name);
         for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
-            size_t n = expiry_expected(w, o->from.catalog, t);
+            const char *record = expiry_expected(w, o->from.catalog, t, o->from.mem);
 
-            if (n > 0)
-                add(o, w->option, arena_printf(o->from.mem, "%zu", n));
+            if (record != NULL)
+                add(o, w->option, record);
         }
     }
     if (!catalog_is_temp(t->id) && t->partitioning == NULL)

@@ -708,10 +708,14 @@ void dump_expiry(const struct dumper *d, const struct object *o)
         return;
     for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
         /* A restore may leave out the tables that refer to it. */
-        size_t n = (d->o->rows_follow ? expiry_expected : expiry_awaited)(w, d->catalog, t);
+        const char *record = d->o->rows_follow || expiry_lack(w, d->catalog, t, d->mem) != NULL
+                                 ? expiry_expected(w, d->catalog, t, d->mem)
+                                 : NULL;
 
-        if (n > 0)
-            waits = arena_printf(d->mem, "%s, %s = %zu", waits, w->option, n);
+        if (record != NULL)
+            waits = arena_printf(
+                d->mem, "%s, %s = %s", waits, w->option,
+                w == &expiry_waits[WAIT_FOR_REFERENCES] ? record : dump_literal(record, d->mem));
     }
     dump_emit(d, DUMP_EXPIRY, "ALTER TABLE %s SET (ttl = %s, ttl_column = %s%s)", dump_name(d, o),
               duration(d, t->ttl_us),
