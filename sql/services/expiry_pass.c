@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "sql/catalog/expiry_wait.h"
+#include "sql/services/locks/advisory.h"
 
 enum {
     SCAN_ROWS_MAX = 10000, /* that one statement reads */
@@ -198,6 +199,20 @@ void pass_end(struct progress *p)
     p->key = "";
 }
 
+/* A load takes its lock before it writes. So a look after the scan covers all rows of the scan. */
+static enum status check_not_loading(const struct expiry *x, const struct table *t, struct err *err)
+{
+    const struct func_lock lock = advisory_load_lock(t->id, false);
+    const struct txn_patience how = {.deadline_mono_ns = mono_now() + TURN_MS * (int64_t)NS_PER_MS};
+    bool is_free;
+
+    if (advisory_is_free(x->db->advisory, &lock, &how, &is_free, err) != ST_OK)
+        return ST_RETRY;
+    return is_free ? ST_OK
+                   : err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE,
+                             "a session is loading a dump into the table");
+}
+
 /* Scans the next rows and deletes those that are due. */
 static enum status expire_window(const struct expiry *x, struct progress *p,
                                  struct expiry_session *e, struct err *err)
@@ -214,6 +229,8 @@ static enum status expire_window(const struct expiry *x, struct progress *p,
     if (st == ST_REJECT && is_state(err, SQLSTATE_QUERY_CANCELED))
         return window.n_rows > SCAN_ROWS_MIN ? ST_OK : ST_RETRY;
     TRY(st);
+    if (scan.n_due > 0)
+        TRY(check_not_loading(x, p->table, err));
     skip_slow_rows(x, p, &scan);
     TRY(delete_due(x, p, e, &scan, err));
     p->scan_ns += scan_ns;

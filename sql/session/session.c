@@ -18,10 +18,12 @@
 #include "sql/recovery/dump/dump_protection.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/guest_session.h"
+#include "sql/session/loaded_tables.h"
 #include "sql/session/resend_protocol.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_outcome.h"
 #include "sql/session/session_past.h"
@@ -263,6 +265,7 @@ void session_close(struct session *s)
         dump_protection_end(s->db->dumps, s->protected_ts);
     session_close_sequences(s);
     session_close_locks(s);
+    loaded_tables_release(s);
     s->db->hooks->close(s);
     session_state_report_fini(&s->state_report);
     txn_local_free(s->local);

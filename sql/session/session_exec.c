@@ -8,6 +8,7 @@
 #include "sql/session/currvals.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/linked_loan.h"
+#include "sql/session/loaded_tables.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -173,6 +174,8 @@ enum status session_check_plan(struct session *s, const struct prepared *p, stru
         TRY(session_check_storage(s, &p->bound, err));
     if (s->routines.frame != NULL)
         TRY(routine_check_writes(session_routine_caller(s), &p->bound, err));
+    if (p->bound.dml != NULL || s->loaded != NULL)
+        TRY(loaded_tables_follow(s, &p->bound, err));
 out:
     return st;
 }

@@ -274,6 +274,7 @@ struct session {
     struct own_sequences own_sequences;
     struct pending_builds pending_builds; /* of txn */
     struct session_locks *locks;
+    struct loaded_tables *loaded; /* owned; or NULL */
 
     /* Temporary objects and their rows; NULL: there never was one. */
     struct txn_local *local;
@@ -610,16 +611,6 @@ enum status session_txn_number(void *session, bool assign, int64_t *out,
 void session_open_sequences(struct session *s);
 void session_reset_sequence_demand(struct session *s); /* when a statement begins */
 void session_close_sequences(struct session *s);
-
-/* session_lock.c: advisory locks */
-void session_open_locks(struct session *s);
-void session_close_locks(struct session *s);
-bool session_holds_locks(const struct session *s); /* beyond the end of the transaction */
-void session_end_txn_locks(struct session *s);     /* those of the transaction that has ended */
-enum status session_unlock_all(struct session *s, struct err *err) MRD_CHECKED;
-/* The open transaction commits below *io_until, or not at all: it becomes smaller where the session may lose locks before.
- * 55000: it has lost them. */
-enum status session_bound_commit(struct session *s, tstamp *io_until, struct err *err) MRD_CHECKED;
 
 /* session.c */
 void session_start_call(struct session *s, const struct sql_sink *sink);

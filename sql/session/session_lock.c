@@ -1,4 +1,6 @@
 /* Advisory locks as a session has them: how often it has taken each, and until when. */
+#include "sql/session/session_lock.h"
+
 #include <stdlib.h>
 
 #include "base/array.h"

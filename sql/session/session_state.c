@@ -6,6 +6,7 @@
 #include "base/keycodec.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock.h"
 
 enum state_kind {
     TEMP_OBJECTS,

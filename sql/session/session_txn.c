@@ -14,6 +14,7 @@
 #include "sql/session/eviction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_text_rules.h"
 #include "sql/session/session_trigger.h"

@@ -27,6 +27,7 @@
 #include "sql/session/session_history.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_lock.h"
 #include "sql/session/session_lock_table.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_restore.h"

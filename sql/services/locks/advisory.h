@@ -80,6 +80,13 @@ enum status advisory_lease(struct advisory *a, const struct advisory_holder *me,
                            const struct txn_patience *how, tstamp *out_until,
                            struct err *err) MRD_CHECKED;
 
+/* The lock of sql/session/loaded_tables.h. It is in the space of the slots' locks, whose keys are
+ * hashes of 64 bits, so that applications can neither see nor take it. */
+static inline struct func_lock advisory_load_lock(uint32_t table, bool shared)
+{
+    return (struct func_lock){.key = table, .shared = shared, .of_slot = true};
+}
+
 /* For pg_locks. The locks of replication slots are left out. */
 struct advisory_shown {
     struct func_lock lock;
