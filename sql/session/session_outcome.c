@@ -120,7 +120,8 @@ static enum status check_owner(struct session *s, struct txn_id id, int64_t aban
     owner = activity_of_txn(&v, id);
     *out_wait = owner == NULL &&
                 (holds_locks(&v, id) || (is_silent(&v, id.gateway) && mono_now() < abandoned_mono));
-    if (owner != NULL && owner->role != s->who.login &&
+    /* A routine may run as another role, which must not get the rights of the login. */
+    if (owner != NULL && (owner->role != s->who.login || s->routines.frame != NULL) &&
         session_check_signal(s, owner, false, NULL) != ST_OK) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                       "permission denied to resolve an open transaction of another role");
