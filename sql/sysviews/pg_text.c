@@ -82,11 +82,23 @@ bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem)
     return is;
 }
 
+/* Gives back all that was allocated since the mark, except for the text. The trees of a definition
+ * are hundreds of times its size, and a catalog view prints all definitions in one arena. */
+static const char *keep_only(const char *text, struct arena *mem, const struct arena_mark *mark)
+{
+    struct buf copy = {0};
+
+    buf_put(&copy, text, strlen(text));
+    arena_cut(mem, mark);
+    return buf_finish(&copy, mem);
+}
+
 /* A kept text that cannot be read is shown as it is kept. If its function went with a column under
  * release 0.2.0, a dump gets NULL, which is no default and passes as a check. */
 static const char *print_noting(const struct pg_text_source *from, const struct table *t,
                                 const char *sql, enum sql_type want, int32_t typmod, bool *out_call)
 {
+    const struct arena_mark mark = arena_mark(from->mem);
     const char *text = NULL;
     struct expr *e;
 
@@ -94,6 +106,8 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
         respell_for_dump(from, t, e, want);
         text = print_tree(from, t, e, want, typmod, out_call);
     }
+    if (text != NULL)
+        text = keep_only(text, from->mem, &mark);
     if (text != NULL && !pg_text_is_too_deep(text, false, from->mem))
         return text;
     text = names_show_types(from->catalog, from->env->path, sql, from->mem);
