@@ -9,6 +9,7 @@
 #include "sql/exec/exec_rules.h"
 #include "sql/parse/ast_walk.h"
 #include "sql/reject.h"
+#include "sql/types/text_size.h"
 
 /* A partition on its way into its parent. */
 struct joining {
@@ -59,6 +60,23 @@ out:
     return st;
 }
 
+/* Every node decodes every bound while it reads the catalog, and all databases wait for that. A
+ * number with a large exponent is small to store and slow to decode. */
+static enum status check_size(const struct joining *j, const struct datum *value, struct err *err)
+{
+    enum { NUMERIC_BOUND_MAX = 1024 };
+    enum sql_type type = type_is_array(value->type) ? type_item_of(value->type) : value->type;
+    uint64_t size = 0;
+
+    if ((type != TYPE_NUMERIC && type != TYPE_NUMRANGE && type != TYPE_NUMMULTIRANGE) ||
+        value->null || schema_is_staged(j->c->catalog, j->table->schema) ||
+        (text_size_add(value, NUMERIC_BOUND_MAX, &size, NULL) == ST_OK &&
+         size <= NUMERIC_BOUND_MAX))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                   "a numeric partition bound can have at most %d characters", NUMERIC_BOUND_MAX);
+}
+
 static enum status evaluate(const struct joining *j, struct expr *e, size_t part,
                             struct bound_value *out, struct err *err)
 {
@@ -82,6 +100,7 @@ static enum status evaluate(const struct joining *j, struct expr *e, size_t part
     TRY(bind_value(&opts, e, key->type, key->typmod, &bound, err));
     TRY(bx_eval(bound, &ev, &out->value, err));
     out->value.type = key->type;
+    TRY(check_size(j, &out->value, err));
     TRY(check_domain(j, key, &out->value, err));
     if (is_range && out->value.null)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,

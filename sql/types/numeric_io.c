@@ -81,7 +81,11 @@ static bool spell(struct bytes t, struct arena *mem, struct spelled *out)
     return p == end;
 }
 
-enum { UNCOUNTED_ZEROS_MAX = 64 };
+enum {
+    UNCOUNTED_ZEROS_MAX = 64,
+    CHEAP_EXPONENT_MAX = 1000,
+    BYTES_PER_ZERO = 64 /* that a greater exponent is charged */
+};
 
 static enum status from_digits(const struct spelled *s, bool neg, struct arena *mem,
                                const struct numeric **out, struct err *err)
@@ -96,6 +100,10 @@ static enum status from_digits(const struct spelled *s, bool neg, struct arena *
      * are printed where no error can be raised. So the zeros count against the budget here. */
     if (s->scale > (int64_t)s->n + UNCOUNTED_ZEROS_MAX)
         (void)arena_alloc(mem, (size_t)s->scale);
+    /* 1e131000 is short to write, and takes milliseconds to encode or print, which cannot be
+     * stopped. This keeps the number of such constants in one statement small. */
+    if (s->scale < -CHEAP_EXPONENT_MAX)
+        arena_count(mem, BYTES_PER_ZERO * (size_t)-s->scale);
     if (mpz_init_set_str(z, s->digits, 10) != 0)
         abort(); /* only digits: see spell() */
     if (neg)
