@@ -4,13 +4,13 @@
  * A dump or a restore may create foreign keys and triggers after the rows, and those decide whether
  * a row can be deleted. So it records them in options, and no row expires until they exist. One
  * option counts the foreign keys that refer to the table. The other lists its *guards*. For the
- * table and each table that a delete cascades to, these are its DELETE triggers and the foreign keys
- * to it. A table that an action updates adds its UPDATE triggers, its constraints and unique
+ * table and each table that a delete cascades to, these are its DELETE triggers and the foreign
+ * keys to it. A table that an action updates adds its UPDATE triggers, its constraints and unique
  * indexes, and the foreign keys to it.
  *
- * A guard is known by its kind and the name of its table, as in "key:orders". So one that is created
- * again by hand counts, and a new one of another table does not. The table's own have no name,
- * because it may be restored under another. Pure functions over a snapshot.
+ * A guard is known by its kind and the name of its table, as in "key:orders". So one that is
+ * created again by hand counts, and a new one of another table does not. The table's own have no
+ * name, because it may be restored under another. Pure functions over a snapshot.
  */
 #ifndef MRD_SQL_CATALOG_EXPIRY_WAIT_H
 #define MRD_SQL_CATALOG_EXPIRY_WAIT_H

@@ -95,18 +95,30 @@ static bool covers_schema(const struct publication *p, const struct table *t)
     return p->all_tables || publication_lists(p, t->schema);
 }
 
+/* A dump adds the schemas of a publication one by one, so the next may have the partition. */
+static bool adds_members_singly(const struct change *c)
+{
+    return c->env->stmt != NULL && c->env->stmt->kind == STMT_PUBLICATION && !ddl_checks_bodies(c);
+}
+
 /* `covered`: the publication covers a partitioned table above `t`. */
 static enum status check_tree(const struct change *c, const struct object *publication,
                               const struct table *t, bool covered, struct err *err)
 {
     const struct publication *p = publication->publication;
+    bool is_missed = t->partitioning == NULL && covered &&
+                     (p->via_root || !(covers_schema(p, t) || publication_lists(p, t->id)));
     enum status st = ST_OK;
 
     /* A restore moves the partitions after their table, and each is checked then. */
     if (is_staging_name(catalog_schema_name(c->catalog, t->schema)))
         return ST_OK;
-    if (t->partitioning == NULL && covered &&
-        (p->via_root || !(covers_schema(p, t) || publication_lists(p, t->id)))) {
+    if (is_missed && !p->via_root && adds_members_singly(c)) {
+        ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                   "publication \"%s\" does not publish partition \"%s\" until that or its schema "
+                   "is added",
+                   publication->name, t->name);
+    } else if (is_missed) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "publication \"%s\" cannot publish partition \"%s\" through its parent",
                       publication->name, t->name);

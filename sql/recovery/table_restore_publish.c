@@ -293,9 +293,12 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
     run->guard.part = d;
-    added = restore_index_sql(run, sql, run->then, d->object->table,
-                              d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL,
-                              err);
+    if (d->kind == DEPENDENT_MEMBERSHIP)
+        added = restore_sql_with_warnings(run, sql, err);
+    else
+        added = restore_index_sql(
+            run, sql, run->then, d->object->table,
+            d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL, err);
     if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
         added = check_policy(run, d, err);
     if (added == ST_OK)

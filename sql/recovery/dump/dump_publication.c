@@ -13,16 +13,24 @@ static const char *action_list(const struct dumper *d, unsigned actions)
     return list;
 }
 
-static void put_member(const struct dumper *d, const char *publication, uint32_t id)
+/* A schema can be added only if the partitions of its tables are published too. So the schemas come
+ * last, and together. */
+static void put_members(const struct dumper *d, const char *name, const struct publication *p)
 {
-    const struct object *o = catalog_object_by_id(d->catalog, id);
+    struct buf schemas = {0};
 
-    if (publication_member_is(d->catalog, id, OBJECT_TABLE) && dump_is_printed(d, id))
-        dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s ADD TABLE %s", publication,
-                  dump_name(d, o));
-    else if (publication_member_is(d->catalog, id, OBJECT_SCHEMA))
-        dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s ADD TABLES IN SCHEMA %s", publication,
-                  dump_ident(catalog_schema_name(d->catalog, id), d->mem));
+    for (const uint32_t *id = p->members; id < p->members + p->n_members; id++) {
+        if (publication_member_is(d->catalog, *id, OBJECT_TABLE) && dump_is_printed(d, *id))
+            dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s ADD TABLE %s", name,
+                      dump_name(d, catalog_object_by_id(d->catalog, *id)));
+        else if (publication_member_is(d->catalog, *id, OBJECT_SCHEMA))
+            buf_printf(&schemas, "%s%s", schemas.len > 0 ? ", " : "",
+                       dump_ident(catalog_schema_name(d->catalog, *id), d->mem));
+    }
+    if (schemas.len > 0)
+        dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s ADD TABLES IN SCHEMA %.*s", name,
+                  (int)schemas.len, (const char *)schemas.ptr);
+    buf_fini(&schemas);
 }
 
 void dump_publications(const struct dumper *d)
@@ -37,8 +45,7 @@ void dump_publications(const struct dumper *d)
         dump_emit(d, DUMP_DATABASE, "CREATE PUBLICATION %s%s WITH (publish = '%s'%s)", name,
                   p->all_tables ? " FOR ALL TABLES" : "", action_list(d, p->actions),
                   p->via_root ? ", publish_via_partition_root" : "");
-        for (size_t k = 0; k < p->n_members; k++)
-            put_member(d, name, p->members[k]);
+        put_members(d, name, p);
         dump_emit(d, DUMP_DATABASE, "ALTER PUBLICATION %s OWNER TO %s", name,
                   dump_role(d, all[i]->owner));
     }
