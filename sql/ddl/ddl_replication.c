@@ -95,12 +95,6 @@ static bool covers_schema(const struct publication *p, const struct table *t)
     return p->all_tables || publication_lists(p, t->schema);
 }
 
-/* A dump adds the schemas of a publication one by one, so the next may have the partition. */
-static bool adds_members_singly(const struct change *c)
-{
-    return c->env->stmt != NULL && c->env->stmt->kind == STMT_PUBLICATION && !ddl_checks_bodies(c);
-}
-
 /* `covered`: the publication covers a partitioned table above `t`. */
 static enum status check_tree(const struct change *c, const struct object *publication,
                               const struct table *t, bool covered, struct err *err)
@@ -113,7 +107,8 @@ static enum status check_tree(const struct change *c, const struct object *publi
     /* A restore moves the partitions after their table, and each is checked then. */
     if (is_staging_name(catalog_schema_name(c->catalog, t->schema)))
         return ST_OK;
-    if (is_missed && !p->via_root && adds_members_singly(c)) {
+    /* A dump or a restore adds the members one by one, so the partition may be yet to come. */
+    if (is_missed && !p->via_root && !ddl_checks_bodies(c)) {
         ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
                    "publication \"%s\" does not publish partition \"%s\" until that or its schema "
                    "is added",

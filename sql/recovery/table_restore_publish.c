@@ -89,11 +89,12 @@ static enum status move_table(const struct move *m, struct err *err)
             TRY(rename_staged(m, "SEQUENCE", o->name, free_name(m, o->name), err));
     }
     TRY(rename_staged(m, "TABLE", t->name, m->to.name, err));
-    TRY(restore_sql(m->run,
-                    arena_printf(mem, "ALTER %s %s.%s SET SCHEMA %s",
-                                 t->query != NULL ? "MATERIALIZED VIEW" : "TABLE", m->staging,
-                                 dump_ident(m->to.name, mem), dump_ident(m->to.schema, mem)),
-                    err));
+    TRY(restore_sql_with_warnings(m->run,
+                                  arena_printf(mem, "ALTER %s %s.%s SET SCHEMA %s",
+                                               t->query != NULL ? "MATERIALIZED VIEW" : "TABLE",
+                                               m->staging, dump_ident(m->to.name, mem),
+                                               dump_ident(m->to.schema, mem)),
+                                  err));
 out:
     return st;
 }
@@ -293,7 +294,7 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
     run->guard.part = d;
-    if (d->kind == DEPENDENT_MEMBERSHIP)
+    if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
         added = restore_sql_with_warnings(run, sql, err);
     else
         added = restore_index_sql(
