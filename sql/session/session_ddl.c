@@ -264,6 +264,8 @@ static enum status gather(struct session *s, const struct stmt *stmt, struct gat
     if (t->query->kind == STMT_EXECUTE)
         return gather_executed(s, t, g, err);
     prepared_init_inner(s, &p, t->query);
+    /* A dump grants privileges last, so the owner of a view that it reads may lack them so far. */
+    p.needs_no_rights = t->kind == CREATE_AS_MATVIEW && t->no_data && s->env.user->superuser;
     st = gather_from(s, t, &p, s->given.values, g, err);
     prepared_fini(&p);
     return st;

@@ -97,6 +97,7 @@ struct prepared {
     const struct bind_variables *variables;
     uint64_t text_shape;             /* see shape_of(); 0 until it is needed */
     bool pins_literals;              /* its later plans read literals as the first one did */
+    bool needs_no_rights;            /* it is planned only for the columns of its result */
     struct literal_pin *literal_pin; /* owned; NULL while it has no such literal */
 
     struct arena plan_mem;

@@ -544,7 +544,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     struct func_env pinned;
     enum status st = ST_OK;
 
-    bind.rights = &rights;
+    bind.rights = p->needs_no_rights ? NULL : &rights;
     if (p->literal_pin != NULL && literal_pin_use(s, p, catalog, &pinned))
         params.literal_env = &pinned;
     bind.past_source = past_source_of_insert(s, p);
