@@ -254,10 +254,10 @@ static enum status note_before_resets(struct later_position *p, const struct pas
         TRY(bisect(past, &early, &late, err));
         if (early.is_found)
             note_state(p, p->of.sequence->sequence, &early.state);
-        else if (p->is_complete &&
-                 restore_sequence_read(source, p->of.sequence, &then, &why) == ST_OK &&
+        else if (restore_sequence_read(source, p->of.sequence, &then, &why) == ST_OK &&
                  then.generation != late.state.generation)
-            p->doubt = "the history does not reach the time of a setval()";
+            p->doubt = p->is_complete ? "the history does not reach the time of a setval()"
+                                      : "the history does not reach the time of the restart";
         late = early;
     }
 out:
