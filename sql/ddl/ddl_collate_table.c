@@ -3,6 +3,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/bind.h"
 #include "sql/bind/collated.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/partition.h"
 #include "sql/ddl/ddl_collation.h"
@@ -43,6 +44,8 @@ struct gathering {
     struct index_locale *locales; /* room for INDEX_LOCALES_MAX */
     size_t n;
     bool is_full;
+    const struct routine **called; /* room for ROUTINES_MAX; of the present expression, each once */
+    size_t n_called;
 };
 
 static void gather(struct gathering *g, unsigned collator, uint32_t parts)
@@ -63,12 +66,18 @@ static void gather(struct gathering *g, unsigned collator, uint32_t parts)
 static void gather_in_node(void *gathering, const struct bx *e, unsigned level)
 {
     const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
+    struct gathering *g = gathering;
+    size_t i = 0;
 
     (void)level;
     if (bx_collator(e) != 0)
-        gather(gathering, bx_collator(e), 0);
-    if (r != NULL && r->value != NULL)
-        bx_walk(r->value, gather_in_node, gathering);
+        gather(g, bx_collator(e), 0);
+    if (r == NULL || r->value == NULL)
+        return;
+    while (i < g->n_called && g->called[i] != r)
+        i++;
+    if (i == g->n_called && i < ROUTINES_MAX)
+        g->called[g->n_called++] = r;
 }
 
 /* Which rows have an entry, and with which values, may depend on a collator too. */
@@ -80,10 +89,15 @@ static void gather_in_column(struct change *c, const struct table *t, uint16_t c
     struct bx *bound;
 
     /* Whoever fills the index reports an expression that cannot be bound. */
-    if (t->columns[column].computed_sql != NULL &&
-        sql_parse_kept_expr(t->columns[column].computed_sql, c->mem, &e, NULL) == ST_OK &&
-        bind_over_row(&opts, t, e, TYPE_UNKNOWN, -1, &bound, NULL) == ST_OK)
-        bx_walk(bound, gather_in_node, g);
+    if (t->columns[column].computed_sql == NULL ||
+        sql_parse_kept_expr(t->columns[column].computed_sql, c->mem, &e, NULL) != ST_OK ||
+        bind_over_row(&opts, t, e, TYPE_UNKNOWN, -1, &bound, NULL) != ST_OK)
+        return;
+    g->called = arena_alloc(c->mem, ROUTINES_MAX * sizeof *g->called);
+    g->n_called = 0;
+    bx_walk(bound, gather_in_node, g);
+    for (size_t i = 0; i < g->n_called; i++) /* functions may call each other in a cycle */
+        bx_walk(g->called[i]->value, gather_in_node, g);
 }
 
 /* Returns whether a field of the type, at any depth, takes different texts as equal. */
