@@ -44,6 +44,8 @@ static const char *widen_references(const struct catalog *c, const struct table 
 
 /* The list of guards. */
 
+enum { GUARD_BYTES_MAX = 256 }; /* more than a kind and a name in any encoding */
+
 struct guards {
     const char **items; /* several may be equal */
     size_t n;
@@ -68,11 +70,11 @@ static struct guards sorted(struct guards all)
     return all;
 }
 
-static struct guards guards_parse(const char *record, struct arena *mem)
+static struct guards guards_parse(const char *record, size_t n_max, struct arena *mem)
 {
     struct guards all = {.mem = mem};
 
-    while (*record != '\0') {
+    while (*record != '\0' && all.n < n_max) {
         size_t len = strcspn(record, ",");
 
         guards_add(&all, arena_printf(mem, "%.*s", (int)len, record));
@@ -169,11 +171,13 @@ static struct guards guards_without(struct guards all, struct guards present)
 
 static bool is_list_of_guards(const char *record, struct arena *mem)
 {
-    const struct guards all = guards_parse(record, mem);
+    const struct guards all = guards_parse(record, SIZE_MAX, mem);
 
     for (size_t i = 0; i < all.n; i++) {
         const struct bytes item = bytes_str(all.items[i]);
 
+        if (item.len > GUARD_BYTES_MAX)
+            return false;
         if (!bytes_starts(item, bytes_str("key:")) && !bytes_starts(item, bytes_str("trigger:")) &&
             !bytes_starts(item, bytes_str("constraint:")))
             return false;
@@ -181,10 +185,13 @@ static bool is_list_of_guards(const char *record, struct arena *mem)
     return true;
 }
 
+/* The expiry of all databases asks often, so the work must not grow with a record that an owner has
+ * made up. Of more items than there are guards, one is missing. */
 static const char *lack_of_guards(const struct catalog *c, const struct table *t,
                                   const char *record, struct arena *mem)
 {
-    const struct guards missing = guards_without(guards_parse(record, mem), guards_of(c, t, mem));
+    const struct guards present = guards_of(c, t, mem);
+    const struct guards missing = guards_without(guards_parse(record, present.n + 1, mem), present);
 
     return missing.n > 0 ? arena_printf(mem, "lacks %s", missing.items[0]) : NULL;
 }
@@ -193,7 +200,7 @@ static const char *widen_guards(const struct catalog *c, const struct table *t, 
                                 struct arena *mem)
 {
     struct guards all = guards_of(c, t, mem);
-    const struct guards missing = guards_without(guards_parse(record, mem), all);
+    const struct guards missing = guards_without(guards_parse(record, SIZE_MAX, mem), all);
     struct buf text = {0};
 
     for (size_t i = 0; i < missing.n; i++)
