@@ -110,6 +110,13 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c, stru
                                          "%s is not restored: it is newer than the restored time",
                                          d->shown));
     }
+    for (const struct dependent *d = then.items; r->dependents && d < then.items + then.n; d++) {
+        if (d->kind == DEPENDENT_RULE && catalog_object_by_id(s.before, d->item->id) == NULL &&
+            !is_listed(later, d))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "%s comes back too, although it had been dropped earlier",
+                                         d->shown));
+    }
     warn_of_later_partitions(c, s.before);
     catalog_unref(s.before);
     return ST_OK;
