@@ -547,11 +547,11 @@ struct bind_options {
     enum bind_place place;            /* bind_value's */
     const char *staging; /* in the body of a function that is being restored: its schema; or NULL */
     bool by_names;       /* the body of a function that is kept as a string */
-    bool stored;     /* the body of a function whose result an index or a generated column holds */
-    bool as_in_job;  /* the bodies of functions resolve names without the search path */
-    bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
-    bool of_bytes;   /* the catalog holds all databases, and this is for one in SQL_ASCII */
-    bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */
+    bool stored;         /* code whose result an index or a generated column holds */
+    bool as_in_job;      /* the bodies of functions resolve names without the search path */
+    bool as_written;     /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
+    bool of_bytes;       /* the catalog holds all databases, and this is for one in SQL_ASCII */
+    bool lenient;        /* only `uses` are needed: an expression that fails counts as NULL */
 };
 
 static inline bool bind_stores_bytes(const struct bind_options *opts)

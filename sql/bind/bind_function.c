@@ -36,6 +36,7 @@ struct call {
     const struct func *candidates[FUNC_OVERLOADS_MAX];
     size_t n_candidates;
     bool of_aggregate;
+    bool computes_default;          /* it takes a parameter's default that is no constant */
     bool plain[FUNC_USER_ARGS_MAX]; /* the argument is known not to be of a domain */
 };
 
@@ -413,10 +414,12 @@ static bool means_aggregate(const struct call *c)
 /* Defaults that call functions with defaults can take exponential time, and printing must not. */
 enum { SHOWN_DEFAULTS_MAX = 3 };
 
-static enum status bind_default(struct binder *b, const struct function_arg *a, struct bx **out,
-                                struct err *err)
+static enum status bind_default(struct binder *b, const struct object *f,
+                                const struct function_arg *a, struct bx **out, struct err *err)
 {
     const struct bind_options *opts = b->opts;
+    const struct author author = author_of(opts->catalog, f, opts->env->user, b->mem);
+    struct author_scope *scope = NULL;
     struct bind_options own = *opts;
     struct block k = {.query = query_new(b), .clause = CLAUSE_DEFAULT};
     struct expr *e;
@@ -428,10 +431,17 @@ static enum status bind_default(struct binder *b, const struct function_arg *a, 
     b->default_depth++;
     own.uses = NULL; /* what it needs, its function does */
     own.params = NULL;
+    if (author.role != 0) {
+        scope = arena_alloc(b->mem, sizeof *scope);
+        author_enter(scope, opts->env, author);
+        own.env = &scope->env;
+    }
     b->opts = &own;
     TRY(sql_parse_kept_expr(a->default_sql, b->mem, &e, err));
     TRY(bind_expr(b, &k, e, out, err));
 out:
+    if (scope != NULL)
+        author_leave(scope);
     b->default_depth--;
     b->opts = opts;
     return st;
@@ -483,7 +493,8 @@ static enum status place_args(struct call *c, const struct candidate *k, size_t 
         if (opts->as_written && i >= n_shown && !function_type_is_polymorphic(a->type.type))
             out[i] = bx_const(c->b, datum_null(a->type.type), c->e->pos);
         else
-            TRY(bind_default(c->b, a, &out[i], err));
+            TRY(bind_default(c->b, k->object, a, &out[i], err));
+        c->computes_default |= out[i]->kind != BX_CONST;
     }
 out:
     return st;
@@ -543,17 +554,11 @@ out:
     return st;
 }
 
-static bool is_stored(const struct block *k)
-{
-    return k->clause == CLAUSE_INDEX || k->clause == CLAUSE_INDEX_WHERE ||
-           k->clause == CLAUSE_GENERATED;
-}
-
 static enum status note_call(struct binder *b, const struct block *k, const struct expr *e,
                              const struct object *o, struct err *err)
 {
-    bool of_table = is_stored(k) || k->clause == CLAUSE_CHECK || k->clause == CLAUSE_DEFAULT ||
-                    k->clause == CLAUSE_TRIGGER || b->in_policy;
+    bool of_table = clause_is_stored(k->clause) || k->clause == CLAUSE_CHECK ||
+                    k->clause == CLAUSE_DEFAULT || k->clause == CLAUSE_TRIGGER || b->in_policy;
     struct bind_type_use *use;
 
     if (b->opts->uses != NULL && catalog_is_temp(o->id)) {
@@ -623,7 +628,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
 {
     struct call c = {.b = b, .e = e, .n = e->func.args.n};
     struct routine_use use = {.shape = k->from_call == e ? k->from_shape : -1,
-                              .stored = b->opts->stored || is_stored(k)};
+                              .stored = b->opts->stored || clause_is_stored(k->clause)};
     const struct candidate *chosen;
     struct routine *r;
     struct bx *x = bx_new(b, BX_FUNC, TYPE_UNKNOWN, e->pos);
@@ -642,7 +647,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     TRY(place_args(&c, chosen, x->func.n, x->func.args, err));
     TRY(settle_args(b, x->func.args, x->func.n, &use, err));
     TRY(routine_for(b, &use, &r, err));
-    if (is_stored(k) && !is_by_id(&e->func))
+    if (clause_is_stored(k->clause) && !is_by_id(&e->func))
         TRY(check_stored_call(b, k, e, &use, r, err));
     binder_shared(b)->called = hash_add(binder_shared(b)->called, r->func.id + r->func.resolution);
     if (r->func.gives_rows)
@@ -651,6 +656,7 @@ enum status bind_users_call(struct binder *b, struct block *k, const struct expr
     x->type = r->func.result;
     x->typmod = r->shape;
     r->named |= !is_by_id(&e->func);
+    r->args_as_author |= c.computes_default && r->author.role != 0;
     b->impure |= r->func.volatility == FUNC_VOLATILE;
     routine_note_call(r, binder_shared(b));
     bx_declare(b, x);

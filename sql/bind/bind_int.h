@@ -89,6 +89,11 @@ enum clause {
     CLAUSE_FROM
 };
 
+static inline bool clause_is_stored(enum clause c)
+{
+    return c == CLAUSE_INDEX || c == CLAUSE_INDEX_WHERE || c == CLAUSE_GENERATED;
+}
+
 /* One query block while it is bound. */
 struct block {
     struct block *outer;

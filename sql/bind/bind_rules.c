@@ -31,11 +31,15 @@ struct row_binder {
 static void row_binder_at(struct row_binder *r, const struct bind_options *opts,
                           const struct table *t, unsigned slot, enum clause clause)
 {
+    bool of_bytes = !bind_stores_bytes(opts) && catalog_stores_bytes(opts->catalog, t->schema);
+
     *r = (struct row_binder){.b = {.opts = opts, .mem = opts->mem}, .k = {.clause = clause}};
-    if (!bind_stores_bytes(opts) && catalog_stores_bytes(opts->catalog, t->schema)) {
+    if (of_bytes || clause_is_stored(clause)) {
         struct bind_options *own = ARENA_COPY(opts->mem, opts, 1, 0);
 
-        own->of_bytes = true;
+        own->of_bytes |= of_bytes;
+        /* The checks of domains and the defaults of parameters run as the table's owner too. */
+        own->stored |= clause_is_stored(clause);
         r->b.opts = own;
     }
     r->b.out = &r->scratch;

@@ -107,7 +107,9 @@ static enum status eval_func(const struct bx *e, const struct eval *ev, struct d
             args[i] = *there;
             continue;
         }
-        st = bx_eval_typed(e->func.args[i], ev, &args[i], err);
+        st = e->func.func->routine != NULL && e->func.func->routine->args_as_author
+                 ? eval_as_author(e->func.args[i], e->func.func->routine->author, ev, &args[i], err)
+                 : bx_eval_typed(e->func.args[i], ev, &args[i], err);
         if (st != ST_OK)
             return st;
         if (args[i].null && !e->func.func->lax) {
@@ -380,19 +382,6 @@ static enum status name_domain(const struct domain_rules *d, const char *constra
     return err_table(err, d->schema, NULL, NULL, constraint);
 }
 
-static __attribute__((noinline)) enum status
-check_as_author(const struct domain_rule *rule, struct eval ev, struct datum *out, struct err *err)
-{
-    struct author_scope scope;
-    enum status st;
-
-    author_enter(&scope, ev.env, rule->author);
-    ev.env = &scope.env;
-    st = bx_eval(rule->cond, &ev, out, err);
-    author_leave(&scope);
-    return st;
-}
-
 static enum status check_one(const struct domain_rules *d, const struct datum *value,
                              const struct func_env *env, struct arena *mem, struct err *err)
 {
@@ -408,8 +397,9 @@ static enum status check_one(const struct domain_rules *d, const struct datum *v
     }
     TRY(limit_stack(err));
     for (size_t i = 0; i < d->n; i++) {
-        TRY(d->items[i].author.role != 0 ? check_as_author(&d->items[i], ev, &holds, err)
-                                         : bx_eval(d->items[i].cond, &ev, &holds, err));
+        TRY(d->items[i].author.role != 0
+                ? eval_as_author(d->items[i].cond, d->items[i].author, &ev, &holds, err)
+                : bx_eval(d->items[i].cond, &ev, &holds, err));
         if (holds.null || holds.b)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,

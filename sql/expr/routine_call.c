@@ -24,15 +24,17 @@ out:
     return st;
 }
 
-static __attribute__((noinline)) enum status call_as_author(const struct routine *r, struct eval ev,
-                                                            struct datum *out, struct err *err)
+__attribute__((noinline)) enum status eval_as_author(const struct bx *e, struct author who,
+                                                     const struct eval *ev, struct datum *out,
+                                                     struct err *err)
 {
     struct author_scope scope;
+    struct eval own = *ev;
     enum status st;
 
-    author_enter(&scope, ev.env, r->author);
-    ev.env = &scope.env;
-    st = bx_eval_typed(r->value, &ev, out, err);
+    author_enter(&scope, ev->env, who);
+    own.env = &scope.env;
+    st = bx_eval_typed(e, &own, out, err);
     author_leave(&scope);
     return st;
 }
@@ -53,6 +55,6 @@ enum status routine_call(const struct func *f, const struct func_env *env, const
         return env->executor->call(f, env, args, mem, out, err);
     st = routine_check_call(r, env, r->value != NULL, err);
     if (st == ST_OK && r->author.role != 0)
-        return call_as_author(r, ev, out, err);
+        return eval_as_author(r->value, r->author, &ev, out, err);
     return st == ST_OK ? bx_eval_typed(r->value, &ev, out, err) : st;
 }

@@ -27,6 +27,7 @@ struct routine {
     bool named;          /* a call has found it by its name, not by its id */
     uint32_t caller;     /* the role that it was bound for; or 0 */
     struct author author;
+    bool args_as_author; /* a call takes a default, which is the author's code too */
     struct routine *next;
 
     const struct err *failure; /* why it cannot be called; or NULL */
@@ -42,6 +43,10 @@ struct routine {
     size_t n_steps;
     struct bx *result; /* of a row of the last step, which stands from slot 0 on; NULL: void */
 };
+
+/* Evaluates the expression with only the privileges of that role. */
+enum status eval_as_author(const struct bx *e, struct author who, const struct eval *ev,
+                           struct datum *out, struct err *err) MRD_CHECKED;
 
 struct executor {
     /* Plans a statement of a function's body, in the arena in which it was bound. */
