@@ -251,6 +251,16 @@ const uint32_t *partition_column_ids(const struct table *from, const uint32_t *i
     return out;
 }
 
+const struct constraint *partition_constraint(const struct table *partition,
+                                              const struct constraint *of_parent)
+{
+    for (size_t i = 0; i < partition->n_constraints; i++) {
+        if (partition->constraints[i].parent_id == of_parent->id)
+            return &partition->constraints[i];
+    }
+    return NULL;
+}
+
 const struct index *partition_index(const struct table *partition, const struct index *of_parent)
 {
     for (size_t i = 0; of_parent->link != 0 && i < partition->n_indexes; i++) {

@@ -81,6 +81,9 @@ enum status partitioned_refuse(const struct table *t, const char *what,
 const uint32_t *partition_column_ids(const struct table *from, const uint32_t *ids, size_t n,
                                      const struct table *to, struct arena *mem);
 
+/* Returns the partition's copy of this constraint of its parent, or NULL. */
+const struct constraint *partition_constraint(const struct table *partition,
+                                              const struct constraint *of_parent);
 /* Returns the index of the partition that is attached to this index of its parent, or NULL. */
 const struct index *partition_index(const struct table *partition, const struct index *of_parent);
 /* The other way round. */

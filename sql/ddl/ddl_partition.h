@@ -98,9 +98,6 @@ bool ddl_is_in_tree(const struct change *c, const struct table *t);
 /* Drops the indexes that are attached to `ix`, at all levels below `t`. */
 enum status ddl_drop_attached(struct change *c, const struct table *t, const struct index *ix,
                               bool cascade, struct err *err) MRD_CHECKED;
-/* Returns the constraint of the partition that was inherited from `k`, or NULL. */
-const struct constraint *ddl_inherited_constraint(const struct table *partition,
-                                                  const struct constraint *k);
 /* Do two stored expressions, or NULLs, mean the same over the columns of t? A dump or a restore
  * changes how one is written. */
 bool ddl_same_expr(const struct change *c, const struct table *t, const char *a, const char *b,

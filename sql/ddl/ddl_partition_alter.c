@@ -8,16 +8,6 @@
 
 #define INHERITS_NOTHING UINT32_MAX
 
-const struct constraint *ddl_inherited_constraint(const struct table *partition,
-                                                  const struct constraint *k)
-{
-    for (size_t i = 0; i < partition->n_constraints; i++) {
-        if (partition->constraints[i].parent_id == k->id)
-            return &partition->constraints[i];
-    }
-    return NULL;
-}
-
 /* What cannot be done to a partition alone */
 
 static bool is_inherited(const struct table *t, const char *constraint)
@@ -151,7 +141,7 @@ static const char *name_in(const struct table *t, const struct table *parent, co
     const struct index *ix = table_index(parent, name);
 
     if (k != NULL)
-        k = ddl_inherited_constraint(t, k);
+        k = partition_constraint(t, k);
     else if (ix != NULL && ix->constraint)
         ix = partition_index(t, ix);
     else

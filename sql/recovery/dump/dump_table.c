@@ -681,22 +681,61 @@ static bool refers_to_former_tree(const struct dumper *d, const struct table *t,
     return t != NULL && d->o->detach_partitions && !dump_is_printed(d, t->id);
 }
 
-void dump_foreign_keys(const struct dumper *d, const struct object *o)
+/* Returns the table's partition at this position if it is printed, else NULL. */
+static const struct object *printed_partition(const struct dumper *d, const struct table *t,
+                                              size_t at)
+{
+    uint32_t id = t->partitioning->items[at].table;
+
+    return dump_is_printed(d, id) ? catalog_object_by_id(d->catalog, id) : NULL;
+}
+
+/* A new key adopts an equal one of each partition. So a partition's copy that has its own name or
+ * a comment comes just before it. `above` is the key that `k` is inherited from, or NULL. */
+static void put_foreign_key(const struct dumper *d, const struct object *o,
+                            const struct constraint *k, const struct constraint *above)
+{
+    const struct table *t = o->table;
+    const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
+
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct object *partition = printed_partition(d, t, i);
+        const struct constraint *copy =
+            partition != NULL ? partition_constraint(partition->table, k) : NULL;
+
+        if (copy != NULL)
+            put_foreign_key(d, partition, copy, k);
+    }
+    if (above != NULL && strcmp(k->name, above->name) == 0 &&
+        dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, k->id)) == NULL)
+        return;
+    add_constraint(d, o, k, about);
+    put_constraint_comment(d, o, k->id, k->name, about);
+}
+
+/* The partitions' own keys follow the table's, or those would adopt them. */
+static void put_foreign_keys(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
 
-    for (size_t i = 0; t != NULL && i < t->n_constraints; i++) {
-        const struct constraint *k = &t->constraints[i];
-        const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
-
-        if (k->kind != CONSTRAINT_FOREIGN_KEY || k->foreign->interleaved ||
-            constraint_is_tentative(k) || is_omitted(d, k->foreign) ||
-            refers_to_former_tree(d, t, k->foreign) ||
-            (k->parent_id != 0 && dump_is_attached(d, t)))
-            continue;
-        add_constraint(d, o, k, about);
-        put_constraint_comment(d, o, k->id, k->name, about);
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
+            !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
+            !refers_to_former_tree(d, t, k->foreign) &&
+            (k->parent_id == 0 || !dump_is_attached(d, t)))
+            put_foreign_key(d, o, k, NULL);
     }
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        if (printed_partition(d, t, i) != NULL)
+            put_foreign_keys(d, printed_partition(d, t, i));
+    }
+}
+
+void dump_foreign_keys(const struct dumper *d, const struct object *o)
+{
+    if (o->table != NULL &&
+        (o->table->partition_of == 0 || !dump_is_printed(d, o->table->partition_of)))
+        put_foreign_keys(d, o);
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)
