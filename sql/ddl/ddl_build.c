@@ -783,6 +783,7 @@ void ddl_register_build(struct ddl_env *env)
                             .tasks_max = JOB_SHARE_ALL_TASKS,
                             .step = step_in_share,
                             .undo = undo_build,
+                            .has_lost_target = job_has_lost_table,
                             .wanted = wanted,
                             .wanted_what = "remove incomplete indexes"};
 

@@ -60,6 +60,11 @@ static uint32_t database_of(const struct ddl_env *env, const struct job *job)
     return database;
 }
 
+bool job_has_lost_table(void *env, const struct job *job)
+{
+    return database_of(env, job) == 0;
+}
+
 /* Replaces the job's entry. Returns false if the job had none and there is no room for one. */
 static bool hold(struct job_shares *shares, struct share wanted)
 {

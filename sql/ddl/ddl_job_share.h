@@ -18,6 +18,9 @@ enum {
 struct job_shares *job_shares_new(void);
 void job_shares_free(struct job_shares *shares);
 
+/* For job_kind.has_lost_target, with a struct ddl_env. */
+bool job_has_lost_table(void *env, const struct job *job);
+
 /* Calls `step` with `env`, or puts the job off if its database has used up its share. */
 enum status job_share_step(struct ddl_env *env,
                            enum status (*step)(void *env, struct job_slice *s, struct err *err),

@@ -408,7 +408,8 @@ void ddl_register_rewrite(const struct ddl_env *env)
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .tasks_max = JOB_SHARE_ALL_TASKS,
                             .step = step_in_share,
-                            .undo = undo_rewrite};
+                            .undo = undo_rewrite,
+                            .has_lost_target = job_has_lost_table};
 
     jobs_register(env->jobs, &kind);
 }

@@ -43,14 +43,22 @@ struct verify {
     enum verify_target target;
 };
 
-static struct verify verify_of(const struct ddl_env *env, struct job_slice *s)
+static struct verify verify_of_job(const struct ddl_env *env, const struct job *job)
 {
-    struct rd r = rd_of(s->job.args);
-    struct verify v = {.env = env, .slice = s};
+    struct rd r = rd_of(job->args);
+    struct verify v = {.env = env};
 
     v.table_id = (uint32_t)rd_varint(&r);
     v.target = (enum verify_target)rd_varint(&r);
     v.id = (uint32_t)rd_varint(&r);
+    return v;
+}
+
+static struct verify verify_of(const struct ddl_env *env, struct job_slice *s)
+{
+    struct verify v = verify_of_job(env, &s->job);
+
+    v.slice = s;
     return v;
 }
 
@@ -190,6 +198,17 @@ static bool has_target(const struct verify *v, const struct table *t)
             return t->columns[i].no_new_null;
     }
     return false;
+}
+
+/* A slice that is under way has brought the cache up to the start of the job. */
+static bool has_lost_target(void *env, const struct job *job)
+{
+    const struct verify v = verify_of_job(env, job);
+    struct catalog *all = catalog_cache_last(v.env->cache);
+    bool is_lost = all != NULL && !has_target(&v, catalog_table_by_id(all, v.table_id));
+
+    catalog_unref(all);
+    return is_lost;
 }
 
 static enum status target_gone(struct err *err)
@@ -465,7 +484,8 @@ void ddl_register_verify(const struct ddl_env *env)
                             .arg = (void *)(uintptr_t)env, /* only looked at */
                             .tasks_max = JOB_SHARE_ALL_TASKS,
                             .step = step_in_share,
-                            .undo = undo_verify};
+                            .undo = undo_verify,
+                            .has_lost_target = has_lost_target};
 
     jobs_register(env->jobs, &kind);
 }

@@ -206,7 +206,9 @@ static enum status do_slice(struct job_task *task, struct err *err)
     if (task->state == JOB_CANCELLING)
         return undo(task, NULL, err);
     err_clear(err);
+    atomic_store(&task->step_due_mono, s->deadline_mono_ns);
     st = kind->run != NULL ? job_attempts_step(task, err) : kind->step(kind->arg, s, err);
+    atomic_store(&task->step_due_mono, 0);
     if (waits_for_lock(task, st, err))
         return ST_RETRY;
     if (st == ST_OK || jobs_is_transient(st, err) || task->lost || job_task_is_stopped(task) ||

@@ -210,6 +210,15 @@ static enum status release_lease(struct txn *t, void *arg, struct err *err)
     return st == ST_OK ? job_write(t, &c->job, err) : st;
 }
 
+/* A step that runs a user's code may never end by itself. */
+static bool works_in_vain(const struct job_task *task, const struct job *job)
+{
+    int64_t due = atomic_load(&task->step_due_mono);
+
+    return task->kind->has_lost_target != NULL && due != 0 && due < mono_now() &&
+           task->kind->has_lost_target(task->kind->arg, job);
+}
+
 /* This is also where a task learns that its job was paused or cancelled on another node. */
 static void renew(struct jobs *j, struct job_task *task)
 {
@@ -217,7 +226,8 @@ static void renew(struct jobs *j, struct job_task *task)
     enum status st = run_change(&c, renew_lease);
 
     jobs_note_lease(task, st == ST_OK ? c.job.lease : atomic_load(&task->lease));
-    if (st == ST_NOTFOUND || (st == ST_OK && c.job.state != task->state)) {
+    if (st == ST_NOTFOUND ||
+        (st == ST_OK && (c.job.state != task->state || works_in_vain(task, &c.job)))) {
         job_task_stop(task);
         j->look_mono = 0;
     }

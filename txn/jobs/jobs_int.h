@@ -49,7 +49,8 @@ struct job_task {
     struct err err;
 
     /* Any thread uses these. */
-    _Atomic bool over; /* the task does nothing more */
+    _Atomic bool over;             /* the task does nothing more */
+    _Atomic int64_t step_due_mono; /* when the running step should end; 0: none runs */
     _Atomic tstamp lease;
     _Atomic int64_t renew_mono;
     _Atomic uint64_t n_done; /* as `run` has reported it */
