@@ -184,7 +184,7 @@ void lock_each(struct lock_table *t, bool (*fn)(void *arg, const struct lock_vie
 /* Those that the owner holds, all of them. */
 void lock_each_held(const struct lock_owner *o, void (*fn)(void *arg, const struct lock_view *v),
                     void *arg);
-/* Counts its locks that cover anything from the key on. A set of keys counts as one. */
+/* Counts its locks that cover anything from the key on. A set that spans it counts in full. */
 size_t lock_count_from(const struct lock_owner *o, struct bytes key);
 /* What the owner waits for, without the time; false: it does not wait. */
 bool lock_cause(struct lock_table *t, const struct lock_owner *o, struct conflict *out);

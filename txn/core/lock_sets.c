@@ -296,7 +296,9 @@ size_t lock_count_from(const struct lock_owner *o, struct bytes key)
 {
     size_t n = 0;
 
-    for (const struct lock *l = o->held; l != NULL; l = l->next)
-        n += bytes_cmp(key, l->end) < 0;
+    for (const struct lock *l = o->held; l != NULL; l = l->next) {
+        if (bytes_cmp(key, l->end) < 0)
+            n += l->set != NULL ? l->set->keys.n : 1;
+    }
     return n;
 }

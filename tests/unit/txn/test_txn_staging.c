@@ -222,9 +222,10 @@ static void split_waits_for_many_locks(void **state)
     arena_init(&mem, 0);
     must(txn_get_all(t, items, LOCKS, TXN_LOCK_EXCLUSIVE, &how, &mem, &err), &err);
     patience.deadline_mono_ns = mono_now() + NS_PER_S;
-    assert_int_equal(txn_split(follower(), bytes_str("k1"), true, &patience, &err), ST_RETRY);
+    assert_int_equal(txn_split(follower(), bytes_str("k001"), true, &patience, &err), ST_RETRY);
+    split_at("k3"); /* it carries few of them */
     must_commit(t);
-    split_at("k1");
+    split_at("k001");
     arena_fini(&mem);
 }
 
