@@ -782,13 +782,6 @@ void rule_trim(struct buf *out)
         out->len--;
 }
 
-bool rule_is_call(const struct bx *e)
-{
-    return e->kind == BX_AGG ||
-           (e->kind == BX_FUNC && bx_shape(e) == SHAPE_CLOSED && e->func.func != &func_array_of &&
-            e->func.func != &func_field && !bx_is_subscript(e));
-}
-
 void rule_print(const struct bx *e, const struct rule_text *out)
 {
     struct arena mem;

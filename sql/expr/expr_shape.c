@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sql/func/func_array.h"
+#include "sql/func/func_record.h"
 
 bool name_is_sign(const char *name)
 {
@@ -49,6 +50,16 @@ enum shape bx_shape(const struct bx *e)
         break;
     }
     return SHAPE_CLOSED;
+}
+
+bool rule_is_call(const struct bx *e)
+{
+    const struct func *f = e->kind == BX_FUNC ? e->func.func : NULL;
+
+    return e->kind == BX_AGG ||
+           (f != NULL && bx_shape(e) == SHAPE_CLOSED && f != &func_array_of && f != &func_field &&
+            !func_makes_row(f) && f != &func_record_is_null && f != &func_record_is_not_null &&
+            !bx_is_subscript(e));
 }
 
 /* 2: * / %, 1: + -, 0: another one. */

@@ -327,7 +327,7 @@ static void put_key(struct printer *p, const struct query *q, const struct bx *e
 {
     bool closed = e->kind == BX_VAR || (e->kind == BX_FUNC && func_makes_row(e->func.func)) ||
                   (!p->text.pretty && !rule_is_call(e));
-    size_t place = 0;
+    size_t place = 0, start = p->text.buf->len;
 
     if (e->kind == BX_CONST && (e->type == TYPE_INT4 || q->n_sets > 0)) {
         while (place < q->n_visible && q->targets[place] != e)
@@ -338,6 +338,10 @@ static void put_key(struct printer *p, const struct query *q, const struct bx *e
     }
     put(p, closed ? "" : "(");
     put_expr(p, e, true);
+    /* These types print constants without a cast, which would be refused as keys. */
+    if (e->kind == BX_CONST && (e->type == TYPE_BOOL || e->type == TYPE_NUMERIC) &&
+        memchr(p->text.buf->ptr + start, ':', p->text.buf->len - start) == NULL)
+        put(p, e->type == TYPE_BOOL ? "::boolean" : "::numeric");
     put(p, closed ? "" : ")");
 }
 
