@@ -165,6 +165,7 @@ struct binder {
     unsigned levels;
     unsigned n_windows;
     unsigned default_depth; /* parameters' defaults that are being bound, one inside the other */
+    bool takes_field;       /* the text itself selects a field of a row value */
     bool keep_unknown;      /* for the block that is bound next */
     bool impure;            /* something volatile or locking has been bound */
     const struct bind_cte *cte; /* the innermost one that is being bound */

@@ -119,6 +119,7 @@ struct bx *bind_field_at(struct binder *b, struct bx *record, size_t i, int pos)
     const struct record_field *f = &shape_of(b, record)->fields[i];
     struct bx *e = call_of(b, &func_field, f->value.type, 5, pos);
 
+    b->takes_field |= b->default_depth == 0;
     e->typmod = f->typmod;
     e->decl = decl_of_record_field(b, record, i);
     e->func.args[0] = record;

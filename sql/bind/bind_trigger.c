@@ -152,13 +152,6 @@ static enum status check_references(const struct condition *c, const struct trig
     return ST_OK;
 }
 
-/* (new).a would break when the column is renamed. */
-static void note_field(void *arg, const struct bx *e, unsigned level)
-{
-    (void)level;
-    *(bool *)arg |= e->kind == BX_FUNC && e->func.func == &func_field;
-}
-
 enum status bind_new_trigger_when(const struct bind_options *opts, const struct object *relation,
                                   const struct expr *when, struct trigger *io, struct err *err)
 {
@@ -170,13 +163,11 @@ enum status bind_new_trigger_when(const struct bind_options *opts, const struct 
     struct condition c;
     struct expr *copy;
     struct bx *bound;
-    bool takes_field = false;
     enum status st;
 
     TRY(bind_when(&c, opts, t, when, &bound, err));
     TRY(check_references(&c, io, err));
-    bx_walk(bound, note_field, &takes_field);
-    if (takes_field) {
+    if (c.b.takes_field) { /* (new).a would break when the column is renamed */
         (void)bind_unsupported(err, when->pos, "a field of a row value in a WHEN condition");
         return err_hint(err, "Write NEW.column or OLD.column.");
     }

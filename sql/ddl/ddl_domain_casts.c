@@ -240,6 +240,35 @@ static enum status judge_failure(const struct validation *v, const struct table 
                            "to the domain.");
 }
 
+static bool binds_in_job(const struct change *c, const struct catalog *catalog,
+                         const struct table *t, struct err *why)
+{
+    struct func_env env = *c->env->env;
+    const struct bind_options opts = {.catalog = catalog, .env = &env, .mem = c->mem};
+    struct row_value *values;
+    size_t n;
+
+    env.catalog = NULL;
+    env.enums = &catalog->enums;
+    return bind_computed(&opts, t, 0, &values, &n, why) == ST_OK;
+}
+
+/* CREATE INDEX would refuse such a check, so the index could never be built again. */
+static enum status check_rebuildable(const struct validation *v, const struct table *t,
+                                     struct err *err)
+{
+    struct err why;
+
+    if (binds_in_job(v->c, v->after, t, &why) ||
+        strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 ||
+        !binds_in_job(v->c, v->c->catalog, t, NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "an index of table \"%s\" cannot compute the new constraint of domain \"%s\"",
+                  t->name, v->domain->name);
+    return err_detail(err, "Its expression casts to the domain: %s.", why.msg);
+}
+
 enum status ddl_validate_domain_casts(struct change *c, const struct object *domain,
                                       const struct alter_action *action, struct err *err)
 {
@@ -272,6 +301,7 @@ enum status ddl_validate_domain_casts(struct change *c, const struct object *dom
             continue;
         if (v.after == NULL)
             TRY(ddl_catalog_so_far(c, &v.after, err));
+        TRY(check_rebuildable(&v, t, err));
         st = validate_table(&v, t, bounds_too, err);
         if (st == ST_REJECT)
             st = judge_failure(&v, t, err);
