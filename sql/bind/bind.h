@@ -577,6 +577,9 @@ enum status bind_value(const struct bind_options *opts, const struct expr *e, en
 /* A condition of CHECK. out_used (may be NULL) has room for each column: true where it is looked at. */
 enum status bind_check(const struct bind_options *opts, const struct table *t, const struct expr *e,
                        bool *out_used, struct bx **out, struct err *err) MRD_CHECKED;
+/* Refuses the domain of a routine's variable where check_stored_name() would refuse its name. */
+enum status bind_check_variable_domain(const struct bind_options *opts, uint32_t domain,
+                                       struct err *err) MRD_CHECKED;
 /* bind_domain.c */
 /* A CHECK of a domain over values of this type. */
 enum status bind_value_check(const struct bind_options *opts, enum sql_type type,

@@ -148,11 +148,11 @@ enum status bind_target(struct binder *b, struct block *k, const struct qual_nam
     struct rte *r;
     enum status st;
 
+    if (o != NULL && check_stored_target(b, name->schema, o, err) != ST_OK)
+        return ST_REJECT;
     if (o != NULL && o->view != NULL && view_has_instead(b->opts->catalog, o, d->kind))
         return bind_instead_target(b, k, name, alias, rights, d, err);
     st = find_target(b, k, name, alias, rights, d, &r, err);
-    if (st == ST_OK && o != NULL)
-        st = check_stored_target(b, o, err);
     if (st == ST_OK && o != NULL)
         st =
             bind_note_change(b, &(struct bind_change){o, r, rights, d->view, NULL}, name->pos, err);

@@ -570,7 +570,7 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
         *use = (struct bind_type_use){.call = &e->func, .id = o->id, .next = b->opts->uses->types};
         b->opts->uses->types = use;
     }
-    if (!is_by_id(&e->func) && check_stored_name(b, o, err) != ST_OK)
+    if (!is_by_id(&e->func) && check_stored_name(b, e->func.schema, o, err) != ST_OK)
         return ST_REJECT;
     return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
 }

@@ -14,6 +14,7 @@
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
 #include "sql/reject.h"
 
@@ -259,15 +260,55 @@ static bool runs_only_superusers_code(struct binder *b)
             roles_is_superuser(b->opts->catalog, user->stored_author));
 }
 
+static bool is_in_body_of_writer(struct binder *b, uint32_t writer)
+{
+    const struct catalog *c = b->opts->catalog;
+    uint32_t author = b->opts->env->user->author;
+
+    for (const struct routine *r = binder_shared(b)->routines; r != NULL; r = r->next) {
+        if (!r->ready && r->failure == NULL && roles_is_member(c, writer, owner_of(r->object)))
+            return true;
+    }
+    return author != 0 && roles_is_member(c, writer, author);
+}
+
+/* A foreign key's action runs as its table's owner, but with the search path of the writer, who
+ * could lead a name to its own code. Other roles' objects stay usable, as in PostgreSQL. */
+static enum status check_not_writers(struct binder *b, const struct object *found, struct err *err)
+{
+    const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
+    const struct catalog *c = b->opts->catalog;
+
+    if (user == NULL || user->on_behalf == NULL || (user->author == 0 && !b->opts->by_names) ||
+        roles_is_superuser(c, owner_of(found)))
+        return ST_OK;
+    for (const struct func_user *writer = user->on_behalf; writer != NULL;
+         writer = writer->on_behalf) {
+        if (writer->superuser || roles_is_member(c, writer->role, user->role) ||
+            !roles_is_member(c, writer->role, owner_of(found)) ||
+            is_in_body_of_writer(b, writer->role))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                      "code that runs as a table's owner cannot find the writer's %s %s through "
+                      "the search path",
+                      object_noun(found), found->name);
+        return err_hint(err, "Qualify the name with its schema, or give the object to the owner "
+                             "of the table.");
+    }
+    return ST_OK;
+}
+
 /* PostgreSQL computes these values as the writer, with its path. Here a writer, or the owner of the
  * database, could otherwise put its own code under a name, as by a temporary view or by renaming a
  * schema. A superuser is kept from that code in its own statements and jobs too. */
-static enum status check_name(struct binder *b, const struct object *found, bool has_code,
-                              struct err *err)
+static enum status check_name(struct binder *b, const char *schema, const struct object *found,
+                              bool has_code, struct err *err)
 {
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
     bool is_stored = b->opts->stored && b->opts->by_names;
 
+    if (schema == NULL && has_code && check_not_writers(b, found, err) != ST_OK)
+        return ST_REJECT;
     if (user == NULL || (!is_stored && user->stored_author == 0) ||
         (user->stored_author == ROLES_NO_AUTHOR && !b->opts->by_names))
         return ST_OK;
@@ -285,14 +326,16 @@ static enum status check_name(struct binder *b, const struct object *found, bool
                          "write that function with RETURN or BEGIN ATOMIC.");
 }
 
-enum status check_stored_name(struct binder *b, const struct object *found, struct err *err)
+enum status check_stored_name(struct binder *b, const char *schema, const struct object *found,
+                              struct err *err)
 {
-    return check_name(b, found, found->table == NULL, err);
+    return check_name(b, schema, found, found->table == NULL, err);
 }
 
-enum status check_stored_target(struct binder *b, const struct object *table, struct err *err)
+enum status check_stored_target(struct binder *b, const char *schema, const struct object *table,
+                                struct err *err)
 {
-    return check_name(b, table, true, err);
+    return check_name(b, schema, table, true, err);
 }
 
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
@@ -303,7 +346,15 @@ enum status check_stored_domain(const struct bind_options *opts, const struct ob
     if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0 ||
         opts->env->user->stored_author == ROLES_NO_AUTHOR)
         return ST_OK;
-    return check_stored_name(&b, domain, err);
+    return check_stored_name(&b, NAMES_BY_ID, domain, err);
+}
+
+enum status bind_check_variable_domain(const struct bind_options *opts, uint32_t domain,
+                                       struct err *err)
+{
+    struct binder b = {.opts = opts, .mem = opts->mem};
+
+    return check_not_writers(&b, catalog_object_by_id(opts->catalog, domain), err);
 }
 
 void stored_guard_superuser(struct func_env *env, struct arena *mem)

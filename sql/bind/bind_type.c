@@ -33,7 +33,7 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
 
         st = bind_check_usage(b, o, false, err);
         if (st == ST_OK && o != NULL && o->labels == NULL)
-            st = check_stored_name(b, o, err);
+            st = check_stored_name(b, name->schema, o, err);
     }
     if (st != ST_OK || b->opts->uses == NULL)
         return st;

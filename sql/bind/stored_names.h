@@ -1,5 +1,5 @@
 /*
- * stored_names.h - the names that a function's body may find while it computes a stored value.
+ * stored_names.h - the names that a function's body may find while it runs as a table's owner.
  * Thread: any.
  */
 #ifndef MRD_SQL_BIND_STORED_NAMES_H
@@ -7,12 +7,13 @@
 
 #include "sql/bind/bind_int.h"
 
-/* bind_stored_call.c. `found` was looked up by its name. 42501 if that would let its owner choose
- * what runs with the privileges of the table's owner. Does nothing outside such a body. */
-enum status check_stored_name(struct binder *b, const struct object *found,
+/* bind_stored_call.c. `found` was looked up by its name, with `schema` or NULL. 42501 if that would
+ * let its owner choose what runs with the privileges of the table's owner. Does nothing outside
+ * such a body. */
+enum status check_stored_name(struct binder *b, const char *schema, const struct object *found,
                               struct err *err) MRD_CHECKED;
 /* The same for a table that is written, which runs its defaults and checks, and gets the values. */
-enum status check_stored_target(struct binder *b, const struct object *table,
+enum status check_stored_target(struct binder *b, const char *schema, const struct object *table,
                                 struct err *err) MRD_CHECKED;
 /* The same for any domain within an interpreted function, whose variables find types by name. */
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,

@@ -291,6 +291,7 @@ static enum status check_domain(struct pl_frame *f, const struct record_field *v
     if (domain_of(opts.catalog, v->decl.domain) == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "the domain of a variable has been dropped");
+    TRY(bind_check_variable_domain(&opts, v->decl.domain, err));
     TRY(bind_domain(&opts, v->decl.domain, v->decl.domain_items, &rules, err));
     st = domain_check(rules, &v->value, f->host->env, f->scratch, err);
     /* Only a statement can call a function that has statements itself. */

@@ -149,8 +149,10 @@ void routine_begin_author(struct session *s, const struct object *routine, bool 
 {
     out->caller = s->env.user;
     out->outer = s->who.shown.stored_author;
+    out->outer_author = s->who.shown.author;
+    s->who.shown.author = routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER;
     if (is_stored || out->outer != 0)
-        s->who.shown.stored_author = routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER;
+        s->who.shown.stored_author = s->who.shown.author;
     if (out->caller == &s->who.shown || out->outer == 0)
         return;
     out->job_user = *out->caller;
@@ -162,6 +164,7 @@ void routine_end_author(struct session *s, const struct routine_author *author)
 {
     s->env.user = author->caller;
     s->who.shown.stored_author = author->outer;
+    s->who.shown.author = author->outer_author;
 }
 
 static enum status call_body(struct session *s, struct pl_call *body, struct err *err)

@@ -112,7 +112,7 @@ enum status routine_notice(void *session, const struct err *note, const char *se
 
 struct routine_author {
     const struct func_user *caller;
-    uint32_t outer;
+    uint32_t outer, outer_author;
     struct func_user job_user; /* stands in for a job that acts as a table's owner */
 };
 

@@ -325,6 +325,7 @@ struct func_user {
     bool is_job;         /* no client has asked for the statement */
     /* The owner of the innermost interpreted function, if that computes a stored value; or 0. */
     uint32_t stored_author;
+    uint32_t author; /* the same, whatever that function is called for */
     const struct func_user *
         /* an owner acts in this one's statement, and errors go there; NULL: nobody does */
         on_behalf;
