@@ -40,6 +40,8 @@ struct bx *bx_list(struct binder *b, enum bx_kind kind, struct bx **all, size_t 
             memcpy(items, all, n_all * sizeof *items);
             e->list.items = items;
             e->list.n = n_all;
+            if (b->opts->as_written) /* an aggregate among the others still groups the rows */
+                return e;
             folded = bx_const(b, all[i]->konst, pos);
             bx_stand_for(folded, e);
             return folded;

@@ -546,6 +546,9 @@ static void print_any(struct printer *p, const struct bx *e)
     put_sign(p, e->any.arg->type, e->any.op->name);
     put(p, e->any.all ? " ALL (" : " ANY (");
     print_inside(p, e->any.array, e, true);
+    /* Without a cast, the text would compare with the rows of the subquery. */
+    if (e->any.array->kind == BX_SUBQUERY && e->any.array->subquery->kind == SUBQUERY_SCALAR)
+        put_type(p, e->any.array->type, -1);
     put(p, ")");
     close(p);
 }
