@@ -558,16 +558,20 @@ const struct column *view_declared_columns(const struct bind_options *opts,
 {
     struct known_views *known = opts->known_views;
     const struct column *columns;
+    size_t at;
 
     if (known != NULL) {
         for (size_t i = 0; i < known->n; i++)
             if (known->items[i].id == view->id)
                 return known->items[i].columns;
-        columns = bind_columns(opts, view->view, known);
-        columns = columns != NULL ? columns : view->view->columns;
+        /* It is entered first, because its query may use its own row type. */
         ARENA_EXTEND(known->mem, known->items, known->n);
-        known->items[known->n++] = (struct known_view){view->id, columns};
-        return columns;
+        at = known->n++;
+        known->items[at] = (struct known_view){view->id, view->view->columns};
+        columns = bind_columns(opts, view->view, known);
+        if (columns != NULL)
+            known->items[at].columns = columns;
+        return known->items[at].columns;
     }
     columns =
         may_have_declarations(opts->catalog, view) ? view_bound_columns(opts, view->view) : NULL;
