@@ -456,6 +456,37 @@ static void free_identity(struct bx *e)
         e->func.func = &func_next_identity;
 }
 
+static enum walk_step stop_at_privileged(void *arg, const struct bx *e, unsigned level)
+{
+    const struct func *f = e->kind == BX_FUNC ? e->func.func : NULL;
+
+    (void)arg, (void)level;
+    if (f == NULL)
+        return WALK_ON;
+    if (f->routine != NULL)
+        return f->routine->author.role != 0 ? WALK_ON : WALK_STOP;
+    return f->volatility == FUNC_IMMUTABLE || is_clock(e) || strcmp(f->name, "gen_random_uuid") == 0
+               ? WALK_ON
+               : WALK_STOP;
+}
+
+/* Where a superuser would compute it unasked (author.h), the default of an ordinary role's domain
+ * may call only what runs as its author, or needs no privileges. */
+static enum status check_domain_default(const struct bind_options *opts, const struct column *c,
+                                        const struct bx *value, struct err *err)
+{
+    const struct object *domain = catalog_object_by_id(opts->catalog, c->domain);
+    const struct func_user *user = opts->env != NULL ? opts->env->user : NULL;
+
+    if (author_of(opts->catalog, domain, user, opts->mem).role == 0 ||
+        !bx_visit(value, stop_at_privileged, NULL))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "the default of another role's domain %s cannot run as a superuser",
+                  domain->name);
+    return err_hint(err, "Give column \"%s\" a default of its own.", c->name);
+}
+
 enum status bind_column_default(const struct bind_options *opts, const struct column *c,
                                 struct bx **out, struct err *err)
 {
@@ -464,13 +495,15 @@ enum status bind_column_default(const struct bind_options *opts, const struct co
     struct expr *e;
     enum status st = ST_OK;
 
-    if (sql == NULL) {
+    if (sql == NULL || c->generated_sql != NULL) {
         *out = bx_new(&b, BX_CONST, c->type, 0);
         (*out)->konst = datum_null(c->type);
         return ST_OK;
     }
     TRY(sql_parse_kept_expr(sql, opts->mem, &e, err));
     TRY(bind_value(opts, e, c->type, c->typmod, out, err));
+    if (c->default_sql == NULL)
+        TRY(check_domain_default(opts, c, *out, err));
     if (c->identity != IDENTITY_NONE)
         free_identity(*out);
 out:

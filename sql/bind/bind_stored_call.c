@@ -338,6 +338,19 @@ enum status check_stored_target(struct binder *b, const char *schema, const stru
     return check_name(b, schema, table, true, err);
 }
 
+enum status check_stored_view(struct binder *b, const struct object *view, struct err *err)
+{
+    const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
+
+    if (user == NULL || b->opts->as_written || !runs_only_superusers_code(b) ||
+        is_trusted(b, owner_of(view), user->role))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "code that runs as a table's owner cannot read another role's view %s",
+                  view->name);
+    return err_hint(err, "Give the view to a superuser, or the table to the owner of the view.");
+}
+
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,
                                 struct err *err)
 {
