@@ -17,6 +17,16 @@ void session_objectives_open(struct session *s, const struct session_options *op
                          is_client ? s->who.login : 0, is_client ? s->database : 0);
 }
 
+void session_objectives_know_login(struct session *s)
+{
+    struct objective_meter *m = &s->stats.objectives.meter;
+
+    if (m->database == 0)
+        return;
+    objective_meter_close(m);
+    objective_meter_open(m, s->db->objectives, s->who.login, s->database);
+}
+
 static bool has_state(const struct err *err, const char *sqlstate)
 {
     return strcmp(err->sqlstate, sqlstate) == 0;

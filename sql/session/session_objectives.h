@@ -33,6 +33,8 @@ static inline int64_t cluster_wait_ns(const struct time_account *t)
 }
 
 void session_objectives_open(struct session *s, const struct session_options *opts);
+/* For a trusted session that began before its node had a catalog. */
+void session_objectives_know_login(struct session *s);
 /* Counts the statement that ends, unless its commit is still in flight. To save the call, check
  * objective_meter_is_on() first. */
 void session_objectives_end(struct session *s, int64_t duration_ns, enum status st,

@@ -69,6 +69,8 @@ static void know_login(struct session *s)
         s->who.trusted = s->who.login == 0;
         if (s->who.trusted)
             s->who.login = CATALOG_SUPERUSER;
+        else
+            session_objectives_know_login(s);
     }
     s->who.shown.superuser_name =
         s->who.trusted && roles_find(s->who.by, NULL, s->user) == NULL ? s->user : NULL;
