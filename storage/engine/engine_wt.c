@@ -205,19 +205,19 @@ out:
 
 static void look_at_cache(struct wt_engine *e, int64_t now)
 {
-    uint64_t dirty, tight = e->cache_bytes * DIRTY_TIGHT / 100;
+    uint64_t dirty, used, tight = e->cache_bytes * DIRTY_TIGHT / 100;
 
     if (pthread_mutex_trylock(&e->look_mu) != 0)
         return; /* somebody is looking */
     atomic_store_explicit(&e->look_at_ns, now + LOOK_NS, memory_order_relaxed);
     if (e->statistics->reset(e->statistics) == 0) { /* gathers anew */
         dirty = wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_DIRTY);
+        used = wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE);
         atomic_store_explicit(&e->is_tight, dirty > tight, memory_order_relaxed);
-        if (dirty > tight || wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE) >
-                                 e->cache_bytes * CACHE_CROWDED / 100)
+        if (dirty > tight || used > e->cache_bytes * CACHE_CROWDED / 100)
             atomic_store_explicit(&e->cold_mono, now, memory_order_relaxed);
-        if (dirty + LOOK_NS < tight)
-            e->look_at_ns = now + cache_calm_ns(tight - dirty);
+        if (cache_calm_ns(e->cache_bytes, used, dirty) > LOOK_NS)
+            e->look_at_ns = now + cache_calm_ns(e->cache_bytes, used, dirty);
     }
     pthread_mutex_unlock(&e->look_mu);
 }

@@ -6,12 +6,17 @@
 #include "base/check.h"
 #include "base/clock.h"
 
-/* No more than a byte is written in a nanosecond. */
-int64_t cache_calm_ns(uint64_t room_bytes)
+/* No more than a byte is written in a nanosecond. But a small write makes a whole clean page dirty,
+ * so clean pages count as little room. */
+int64_t cache_calm_ns(uint64_t size, uint64_t used, uint64_t dirty)
 {
     enum { CALM_MAX_NS = 100 * NS_PER_MS }; /* a look also tells whether the cache is crowded */
+    uint64_t tight = size * DIRTY_TIGHT / 100;
+    uint64_t room = (used < tight ? tight - used : 0) + size / 20;
 
-    return room_bytes < CALM_MAX_NS ? (int64_t)room_bytes : CALM_MAX_NS;
+    if (dirty + room > tight)
+        room = dirty < tight ? tight - dirty : 0;
+    return room < CALM_MAX_NS ? (int64_t)room : CALM_MAX_NS;
 }
 
 uint64_t wt_statistic(WT_CURSOR *c, int which)

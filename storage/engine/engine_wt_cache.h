@@ -22,8 +22,8 @@ enum {
 };
 enum { EVICTION_THREADS_MAX = 2 };
 
-/* Returns how long a cache needs no look while it has this much room below DIRTY_TIGHT. */
-int64_t cache_calm_ns(uint64_t room_bytes);
+/* Returns how long a cache of this size and contents needs no look for DIRTY_TIGHT. */
+int64_t cache_calm_ns(uint64_t size, uint64_t used, uint64_t dirty);
 
 /* Returns one value of a statistics cursor, or 0 if it cannot be read. */
 uint64_t wt_statistic(WT_CURSOR *c, int which);
