@@ -260,6 +260,7 @@ static bool runs_only_superusers_code(struct binder *b)
             roles_is_superuser(b->opts->catalog, user->stored_author));
 }
 
+/* A writer that can replace one of the calling functions gains nothing by redirecting a name. */
 static bool is_in_body_of_writer(struct binder *b, uint32_t writer)
 {
     const struct catalog *c = b->opts->catalog;
@@ -359,6 +360,7 @@ enum status check_stored_domain(const struct bind_options *opts, const struct ob
     if (opts->env == NULL || opts->env->user == NULL || opts->env->user->stored_author == 0 ||
         opts->env->user->stored_author == ROLES_NO_AUTHOR)
         return ST_OK;
+    /* The domain may be a column's, so it does not count as found through the search path. */
     return check_stored_name(&b, NAMES_BY_ID, domain, err);
 }
 

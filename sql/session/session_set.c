@@ -80,11 +80,10 @@ static bool constraint_trigger_of(const struct catalog *c, const struct table *t
 static bool inherited_constraint(const struct table *parent, struct reference of_parent,
                                  const struct table *partition, struct reference *out)
 {
-    *out = (struct reference){.child = partition->id};
-    for (size_t i = 0; i < partition->n_constraints; i++) {
-        if (partition->constraints[i].parent_id == of_parent.constraint)
-            out->constraint = partition->constraints[i].id;
-    }
+    const struct constraint *k = table_constraint_by_id(parent, of_parent.constraint);
+    const struct constraint *copy = k != NULL ? partition_constraint(partition, k) : NULL;
+
+    *out = (struct reference){.child = partition->id, .constraint = copy != NULL ? copy->id : 0};
     for (size_t i = 0; i < parent->n_indexes; i++) {
         const struct index *ix = partition_index(partition, &parent->indexes[i]);
 

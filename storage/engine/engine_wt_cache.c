@@ -11,8 +11,11 @@
 int64_t cache_calm_ns(uint64_t size, uint64_t used, uint64_t dirty)
 {
     enum { CALM_MAX_NS = 100 * NS_PER_MS }; /* a look also tells whether the cache is crowded */
+    /* The lookaside begins half way from DIRTY_TARGET to DIRTY_TRIGGER. Writers may overshoot
+     * DIRTY_TIGHT by half of the distance to that. */
+    enum { OVERSHOOT_PERCENT = ((DIRTY_TARGET + DIRTY_TRIGGER) / 2 - DIRTY_TIGHT) / 2 };
     uint64_t tight = size * DIRTY_TIGHT / 100;
-    uint64_t room = (used < tight ? tight - used : 0) + size / 20;
+    uint64_t room = (used < tight ? tight - used : 0) + size * OVERSHOOT_PERCENT / 100;
 
     if (dirty + room > tight)
         room = dirty < tight ? tight - dirty : 0;
