@@ -588,7 +588,7 @@ static enum status rte_of_object(struct binder *b, struct block *k, const struct
         return lost_temp_explain(b->opts->catalog, name->name, names_missing(name, err), err);
     if (name->schema == NULL || strcmp(name->schema, NAMES_BY_ID) != 0)
         TRY(check_stored_name(b, name->schema, o, err));
-    else if (o->view != NULL)
+    if (o->view != NULL)
         TRY(check_stored_view(b, o, err));
     if (o->view != NULL)
         TRY(bind_view(b, k, o, &r, err));

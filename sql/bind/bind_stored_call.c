@@ -273,8 +273,20 @@ static bool is_in_body_of_writer(struct binder *b, uint32_t writer)
     return author != 0 && roles_is_member(c, writer, author);
 }
 
+/* Reports whether an untrusted role could have put `found` on the writer's path without the help
+ * of a trusted one. */
+static bool is_in_strangers_schema(struct binder *b, const struct object *found)
+{
+    const struct func_user *user = b->opts->env->user;
+    const struct object *schema = catalog_object_by_id(b->opts->catalog, found->schema);
+
+    return schema != NULL && schema->owner != 0 && schema->owner != ROLES_DATABASE_OWNER_ID &&
+           owner_of(found) != user->author && schema->owner != user->author &&
+           !is_trusted(b, owner_of(found), user->role) && !is_trusted(b, schema->owner, user->role);
+}
+
 /* A foreign key's action runs as its table's owner, but with the search path of the writer, who
- * could lead a name to its own code. Other roles' objects stay usable, as in PostgreSQL. */
+ * could lead a name to its own code or to an accomplice's. */
 static enum status check_not_writers(struct binder *b, const struct object *found, struct err *err)
 {
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
@@ -286,12 +298,13 @@ static enum status check_not_writers(struct binder *b, const struct object *foun
     for (const struct func_user *writer = user->on_behalf; writer != NULL;
          writer = writer->on_behalf) {
         if (writer->superuser || roles_is_member(c, writer->role, user->role) ||
-            !roles_is_member(c, writer->role, owner_of(found)) ||
+            !(roles_is_member(c, writer->role, owner_of(found)) ||
+              is_in_strangers_schema(b, found)) ||
             is_in_body_of_writer(b, writer->role))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                      "code that runs as a table's owner cannot find the writer's %s %s through "
-                      "the search path",
+                      "code that runs as a table's owner cannot find another role's %s %s through "
+                      "the writer's search path",
                       object_noun(found), found->name);
         return err_hint(err, "Qualify the name with its schema, or give the object to the owner "
                              "of the table.");
@@ -333,9 +346,36 @@ enum status check_stored_name(struct binder *b, const char *schema, const struct
     return check_name(b, schema, found, found->table == NULL, err);
 }
 
+/* Reports whether a superuser acts unasked in an ordinary role's statement. Functions and domains
+ * then run as their owners (author.h), which views and the rules of a written table cannot. */
+static bool is_lent_superuser(const struct func_user *user)
+{
+    if (user == NULL || !user->superuser || !user->is_job)
+        return false;
+    while (user != NULL && user->superuser)
+        user = user->on_behalf;
+    return user != NULL;
+}
+
+static bool would_run_as_superuser(struct binder *b, const struct object *o)
+{
+    return b->opts->env != NULL && is_lent_superuser(b->opts->env->user) && !b->opts->as_written &&
+           !roles_is_superuser(b->opts->catalog, owner_of(o));
+}
+
+static enum status refuse_use(const char *verb, const struct object *o, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "code that runs as a table's owner cannot %s another role's %s %s", verb,
+                  object_noun(o), o->name);
+    return err_hint(err, "Give it to a superuser, or the table whose code uses it to its owner.");
+}
+
 enum status check_stored_target(struct binder *b, const char *schema, const struct object *table,
                                 struct err *err)
 {
+    if (would_run_as_superuser(b, table))
+        return refuse_use("write", table, err);
     return check_name(b, schema, table, true, err);
 }
 
@@ -343,13 +383,11 @@ enum status check_stored_view(struct binder *b, const struct object *view, struc
 {
     const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
 
-    if (user == NULL || b->opts->as_written || !runs_only_superusers_code(b) ||
-        is_trusted(b, owner_of(view), user->role))
-        return ST_OK;
-    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                  "code that runs as a table's owner cannot read another role's view %s",
-                  view->name);
-    return err_hint(err, "Give the view to a superuser, or the table to the owner of the view.");
+    if (would_run_as_superuser(b, view) ||
+        (user != NULL && !b->opts->as_written && runs_only_superusers_code(b) &&
+         !is_trusted(b, owner_of(view), user->role)))
+        return refuse_use("read", view, err);
+    return ST_OK;
 }
 
 enum status check_stored_domain(const struct bind_options *opts, const struct object *domain,

@@ -15,7 +15,7 @@ enum status check_stored_name(struct binder *b, const char *schema, const struct
 /* The same for a table that is written, which runs its defaults and checks, and gets the values. */
 enum status check_stored_target(struct binder *b, const char *schema, const struct object *table,
                                 struct err *err) MRD_CHECKED;
-/* The same for a view that is referred to by its id, if a superuser would run its query. */
+/* The same for a view, by its name or its id, if a superuser would run its query. */
 enum status check_stored_view(struct binder *b, const struct object *view,
                               struct err *err) MRD_CHECKED;
 /* The same for any domain within an interpreted function, whose variables find types by name. */

@@ -26,8 +26,10 @@ void routine_assume_role(struct session *s, struct routine_frame *frame, uint32_
     frame->user = s->env.user;
     frame->shown = s->who.shown;
     s->who.shown.current = NULL;
-    if (for_table_owner)
+    if (for_table_owner) {
         s->who.shown.on_behalf = &frame->shown;
+        s->who.shown.is_job = frame->user->is_job;
+    }
     s->who.definer = role;
     s->env.user = &s->who.shown;
     session_know_roles(s);
@@ -38,6 +40,7 @@ void routine_resume_role(struct session *s, const struct routine_frame *frame)
     free((char *)(uintptr_t)s->who.shown.current); /* session_know_roles() allocated it */
     s->who.shown.current = frame->shown.current;
     s->who.shown.on_behalf = frame->shown.on_behalf;
+    s->who.shown.is_job = frame->shown.is_job;
     s->who.definer = frame->definer;
     s->env.user = frame->user;
     session_know_roles(s);
@@ -64,10 +67,12 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
 
     if (f->options.definer == 't' && s->as_of != 0 && !s->env.user->superuser)
         TRY(check_unchanged(s, routine, err));
-    if (f->options.definer == 't')
+    if (f->options.definer == 't') {
         routine_assume_role(s, frame, routine->owner != 0 ? routine->owner : CATALOG_SUPERUSER);
-    else if (s->env.user != &s->who.shown) /* a referential action runs as its table's owner */
+        s->who.shown.is_job = false;           /* its owner lends its privileges on purpose */
+    } else if (s->env.user != &s->who.shown) { /* a referential action runs as its table's owner */
         routine_assume_role(s, frame, s->env.user->role);
+    }
     if (f->n_settings > 0)
         frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
     for (size_t i = 0; i < f->n_settings; i++) {

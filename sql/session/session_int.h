@@ -71,8 +71,6 @@ struct sql_database {
     bool lacks_audit_role;       /* it has been logged; any thread, by __atomic */
 };
 
-/* A statement with its plan. The text and the tree live as long as it does; the plan is made anew when the
- * catalog or a setting that it depends on has changed. */
 /* The parameters of the running statement, for AS OF and for the query in EXPLAIN or CREATE TABLE AS. */
 struct given_params {
     enum sql_type *types, *declared;
@@ -81,6 +79,7 @@ struct given_params {
     const struct bind_variables *variables; /* as in struct prepared */
 };
 
+/* A statement with its plan, which is made anew when its catalog or settings have changed. */
 struct prepared {
     struct prepared *next;
     const char *name, *text; /* in ast_mem */
@@ -102,6 +101,7 @@ struct prepared {
 
     struct arena plan_mem;
     bool planned;
+    uint8_t guards;          /* under which it was bound */
     struct catalog *catalog; /* a reference */
     uint64_t settings_version, stats_version;
     struct uses uses;       /* what the plan rests on */

@@ -497,11 +497,18 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
            !is_being_read(s, p);
 }
 
+/* The binder guards a plan by why its role runs it (expr/author.h, bind/stored_names.h). */
+static uint8_t guards_of(const struct func_user *user)
+{
+    return (uint8_t)(user->is_job | (user->stored_author != 0) << 1 |
+                     (user->on_behalf != NULL) << 2);
+}
+
 bool prepared_is_current(const struct session *s, const struct prepared *p,
                          const struct catalog *catalog)
 {
     return p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
-           p->catalog->from == catalog->from &&
+           p->catalog->from == catalog->from && p->guards == guards_of(s->env.user) &&
            p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
            p->rights_from == s->who.by->from && p->dropped_since == s->who.dropped.since;
 }
@@ -570,6 +577,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     prepared_list_tables(p);
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
+    p->guards = guards_of(s->env.user);
     p->rights_from = s->who.by->from;
     p->dropped_since = s->who.dropped.since;
     p->audited = NULL;
