@@ -486,6 +486,7 @@ struct bind_column_use {
 /* For whoever keeps what is bound, and must know what it needs. */
 struct bind_uses {
     bool of_query; /* that of a view or a function, which has a list of the columns that it needs */
+    bool has_join_row; /* an expression takes the whole row of a join */
     struct bind_use *items;
     size_t n;
     struct bind_literal *literals;

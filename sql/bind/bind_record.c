@@ -382,6 +382,8 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
     enum status st = ST_OK;
 
     own->names = arena_alloc(b->mem, (home->scope.n + 1) * sizeof *own->names);
+    if (first->join != NULL && b->opts->uses != NULL)
+        b->opts->uses->has_join_row = true;
     for (size_t i = 0; i < home->scope.n; i++) {
         const struct scope_column *c = &home->scope.cols[i];
         const struct column *today = column_behind(c);

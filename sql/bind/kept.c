@@ -458,6 +458,35 @@ static void show_relation(const struct catalog *c, const struct search_path *pat
         item->alias.name = NULL;
 }
 
+/* No alias keeps a later column out of a join's whole row, so a subquery takes the place of the
+ * relation that show_relation() has named. */
+static void hide_later_columns(const struct bind_use *u, struct arena *mem)
+{
+    const struct rte *r = u->rte;
+    struct from_item *item = (struct from_item *)(uintptr_t)u->from;
+    struct buf sql = {0};
+    struct stmt_list list;
+    bool has_later = false;
+    size_t n = 0;
+
+    buf_put_str(&sql, "SELECT ");
+    for (size_t i = 0; i < r->n_columns; i++) {
+        has_later |= r->hidden[i] && (u->object->table == NULL || !r->table->columns[i].hidden);
+        if (r->hidden[i])
+            continue;
+        buf_put_str(&sql, n++ > 0 ? ", " : "");
+        deparse_ident(&sql, r->names[i]);
+    }
+    buf_put_str(&sql, " FROM t");
+    if (sql_parse(bytes_str(buf_finish(&sql, mem)), mem, &list, NULL) != ST_OK || !has_later)
+        return;
+    *list.items[0]->select->from.items[0] = *item;
+    *item = (struct from_item){.kind = FROM_SUBQUERY,
+                               .depth = item->depth,
+                               .alias.name = r->alias,
+                               .subquery.select = list.items[0]->select};
+}
+
 /* Fields that the query does not know need aliases if they are in the way of its names, or come
  * before a column that has an alias. */
 static void show_calls(const struct bind_calls_use *u, struct spare_names *spare, struct arena *mem)
@@ -478,12 +507,19 @@ static void show_calls(const struct bind_calls_use *u, struct spare_names *spare
 }
 
 /* Columns that its relations have got since take places among those that it names. */
-static void show_join(const struct bind_use *u, struct spare_names *spare, struct arena *mem)
+static void show_join(const struct bind_use *u, bool are_hidden, struct spare_names *spare,
+                      struct arena *mem)
 {
-    for (size_t i = 0; i < u->places->n; i++)
-        if (u->places->items[i].name == NULL)
-            u->places->items[i].name = spare_name(spare, mem);
-    ((struct from_item *)(uintptr_t)u->join)->alias.columns = *u->places;
+    size_t n = 0;
+
+    for (size_t i = 0; i < u->places->n; i++) {
+        if (u->places->items[i].name != NULL)
+            u->places->items[n++] = u->places->items[i];
+        else if (!are_hidden)
+            u->places->items[n++].name = spare_name(spare, mem);
+    }
+    ((struct from_item *)(uintptr_t)u->join)->alias.columns =
+        (struct ident_list){u->places->items, n};
 }
 
 static bool is_overloaded(const struct catalog *c, const struct object *f)
@@ -676,13 +712,15 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
         if (is_again(&uses, i) || uses.items[i].targets != NULL)
             continue;
         if (uses.items[i].join != NULL)
-            show_join(&uses.items[i], &spare, mem);
+            show_join(&uses.items[i], uses.has_join_row, &spare, mem);
         else if (uses.items[i].from != NULL)
             show_relation(c, path, &uses.items[i], &spare, mem);
         else if (uses.items[i].row_type != NULL)
             name_row_type(&uses.items[i], names_shown(c, path, uses.items[i].object));
         else
             show_name(c, path, &uses.items[i], mem);
+        if (uses.has_join_row && uses.items[i].from != NULL && uses.items[i].rte->in_named_join)
+            hide_later_columns(&uses.items[i], mem);
     }
     /* The operators of views and policies get their schemas when pg_query.c prints this text. */
     citext_respell(uses.citext, with->params != NULL);

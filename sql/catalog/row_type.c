@@ -60,6 +60,13 @@ static bool same_field(const struct column *a, const struct column *b)
             (collation_is_basic(a->collation) && collation_is_basic(b->collation)));
 }
 
+bool row_type_fields_differ(const struct object *a, const struct object *b)
+{
+    size_t n_same = row_type_common_fields(a, b);
+
+    return n_same < row_type_count_fields(a) || n_same < row_type_count_fields(b);
+}
+
 size_t row_type_common_fields(const struct object *a, const struct object *b)
 {
     size_t n_a, n_b, i = 0, k = 0, n_same = 0;

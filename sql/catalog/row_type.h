@@ -17,6 +17,7 @@ struct record_field *row_type_fields_by_id(const struct enum_defs *all, uint32_t
                                            struct arena *mem, size_t *out_n);
 /* How many visible columns at the start of the two have the same names and types. */
 size_t row_type_common_fields(const struct object *a, const struct object *b);
+bool row_type_fields_differ(const struct object *a, const struct object *b);
 size_t row_type_count_fields(const struct object *o);
 /* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
 bool row_type_contains(const struct catalog *c, enum sql_type type,

@@ -202,8 +202,7 @@ enum status ddl_check_written_tables(const struct change *c, struct err *err)
         now.schema = x->now->schema;
         now.name = x->now->name;
         TRY(ddl_check_relation_name(c, &now, err));
-        if (was != NULL && row_type_common_fields(was, &now) < row_type_count_fields(was) &&
-            !compared) {
+        if (was != NULL && !compared && row_type_fields_differ(was, &now)) {
             TRY(ddl_check_meanings(c, was, err));
             compared = true; /* that compares the whole change */
         }

@@ -477,6 +477,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
                                .executor = &executor,
                                .zone = zone,
                                .defers_calls = true};
+    func_env_set_time(&k->env, txn_id_of(k->txn).start);
     k->catalog = c;
     k->bytes_max = CHUNK_BYTES;
     k->table = t;

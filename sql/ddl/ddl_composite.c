@@ -288,6 +288,14 @@ static const struct object *pinned_by(const struct catalog *c, const struct ref_
     return user;
 }
 
+static enum status refuse_use(const struct object *type, const struct object *user, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                  "cannot alter %s \"%s\" because %s \"%s\" uses its row type", object_noun(type),
+                  type->name, object_noun(user), user->name);
+    return err_hint(err, "Drop that use first, or convert its column to another type.");
+}
+
 static enum status check_unused(const struct change *c, const struct object *type,
                                 const struct object *now, bool appends, struct err *err)
 {
@@ -298,10 +306,20 @@ static enum status check_unused(const struct change *c, const struct object *typ
             continue;
         if (object_has(user, OBJECT_IS_TABLE_RULE))
             user = catalog_object_by_id(c->catalog, user->schema);
-        (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                      "cannot alter %s \"%s\" because %s \"%s\" uses its row type",
-                      object_noun(type), type->name, object_noun(user), user->name);
-        return err_hint(err, "Drop that use first, or convert its column to another type.");
+        return refuse_use(type, user, err);
+    }
+    return ST_OK;
+}
+
+/* The change has bound the table's new expressions by the fields that it had before. */
+static enum status check_no_own_cast(const struct change *c, const struct object *table,
+                                     struct err *err)
+{
+    const struct refs all = refs_derive(c->catalog, table, c->mem);
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i].form == REF_CAST && all.items[i].id == table->id)
+            return refuse_use(table, table, err);
     }
     return ST_OK;
 }
@@ -309,7 +327,7 @@ static enum status check_unused(const struct change *c, const struct object *typ
 enum status ddl_check_row_types(const struct change *c, const struct object *o, struct err *err)
 {
     const struct object *was;
-    size_t n, n_same;
+    size_t n;
     const struct column *columns = object_columns(o, &n);
     enum status st = ST_OK;
 
@@ -318,11 +336,11 @@ enum status ddl_check_row_types(const struct change *c, const struct object *o, 
             TRY(check_column(c, o, &columns[i], err));
     }
     was = object_type(o) == TYPE_UNKNOWN ? NULL : catalog_object_by_id(c->catalog, o->id);
-    if (was == NULL)
+    if (was == NULL || !row_type_fields_differ(was, o))
         return ST_OK;
-    n_same = row_type_common_fields(was, o);
-    if (n_same < row_type_count_fields(was) || n_same < row_type_count_fields(o))
-        TRY(check_unused(c, was, o, n_same == row_type_count_fields(was), err));
+    TRY(check_unused(c, was, o, row_type_common_fields(was, o) == row_type_count_fields(was), err));
+    if (o->table != NULL)
+        TRY(check_no_own_cast(c, o, err));
 out:
     return st;
 }

@@ -7,6 +7,7 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/named.h"
+#include "sql/bind/session_calls.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
@@ -101,6 +102,15 @@ static enum status share_column(struct table *t, uint16_t column, const struct b
     return err_hint(err, "Drop the other indexes on this expression first.");
 }
 
+enum status ddl_check_computable(struct bx *e, struct err *err)
+{
+    const char *name = calls_generator(e);
+
+    return name == NULL ? ST_OK
+                        : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                  "an index cannot call %s()", name);
+}
+
 enum status ddl_add_computed(struct change *c, struct table *t, struct computed_part what,
                              uint16_t *out, struct err *err)
 {
@@ -119,6 +129,8 @@ enum status ddl_add_computed(struct change *c, struct table *t, struct computed_
         *out = (uint16_t)bound->var.slot;
         return ST_OK;
     }
+    if (ddl_checks_bodies(c))
+        TRY(ddl_check_computable(bound, err));
     TRY(read_zone(c, what, &zone, err));
     TRY(kept_copy(e, c->mem, &copy, err));
     opts.uses = &uses;

@@ -7,6 +7,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/ddl_computed.h"
 #include "sql/ddl/dry_run_hooks.h"
 #include "sql/limits.h"
 #include "sql/parse/find_word.h"
@@ -250,7 +251,13 @@ static bool binds_in_job(const struct change *c, const struct catalog *catalog,
 
     env.catalog = NULL;
     env.enums = &catalog->enums;
-    return bind_computed(&opts, t, 0, &values, &n, why) == ST_OK;
+    if (bind_computed(&opts, t, 0, &values, &n, why) != ST_OK)
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        if (ddl_check_computable(values[i].value, why) != ST_OK)
+            return false;
+    }
+    return true;
 }
 
 /* CREATE INDEX would refuse such a check, so the index could never be built again. */

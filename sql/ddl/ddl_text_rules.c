@@ -20,6 +20,7 @@
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
 #include "sql/types/utf8.h"
+#include "txn/admin/shown.h"
 #include "txn/run.h"
 
 enum {
@@ -471,11 +472,12 @@ out:
 enum status ddl_correct_text_rules(const struct ddl_env *env, uint64_t rows_max, struct err *err)
 {
     const struct txn_patience how = ddl_patience(env);
-    const struct func_env as_job = {
+    struct func_env as_job = {
         .executor = &executor, .cancel = env->cancel, .deadline_mono_ns = env->deadline_mono_ns};
     struct correction all = {.env = *env, .rows_max = rows_max};
     enum status st;
 
+    func_env_set_time(&as_job, txn_now(env->space));
     all.env.env = &as_job;
     all.env.database = 0;
     TRY(cluster_require(env->space, FEATURE_TEXT_RULES, &how, err));

@@ -387,6 +387,20 @@ static bool print_record(struct printer *p, const struct bx *e)
     return true;
 }
 
+static void print_operator(struct printer *p, const struct bx *e, const char *sign)
+{
+    if (e->func.n == 2) { /* Only LIKE with ESCAPE has a third operand. */
+        print_binary(p, e, e->func.args[0], sign, e->func.args[1]);
+        return;
+    }
+    open(p);
+    print_inside(p, e->func.args[0], e, true);
+    buf_printf(p->text.buf, " %s like_escape(", sign);
+    print_list(p, e->func.args + 1, 2);
+    put(p, ")");
+    close(p);
+}
+
 static void print_func(struct printer *p, const struct bx *e)
 {
     const char *name = e->func.func->name;
@@ -403,17 +417,8 @@ static void print_func(struct printer *p, const struct bx *e)
         return;
     } else if (!name_is_sign(name)) {
         print_call(p, e);
-    } else if (e->func.n == 2) {
-        print_binary(p, e, e->func.args[0], name, e->func.args[1]);
-    } else if (e->func.n == 3) { /* LIKE ... ESCAPE */
-        open(p);
-        print_inside(p, e->func.args[0], e, true);
-        put(p, " ");
-        put(p, name);
-        put(p, " like_escape(");
-        print_list(p, e->func.args + 1, 2);
-        put(p, ")");
-        close(p);
+    } else if (e->func.n >= 2) {
+        print_operator(p, e, name);
     } else {
         open(p);
         put_sign(p, e->func.args[0]->type, name);
@@ -475,9 +480,8 @@ static void print_not(struct printer *p, const struct bx *e)
 {
     const struct bx *arg = e->unary;
 
-    if (arg->kind == BX_FUNC && arg->func.n == 2 && strncmp(arg->func.func->name, "~~", 2) == 0) {
-        print_binary(p, arg, arg->func.args[0], arg->func.func->name[2] == '*' ? "!~~*" : "!~~",
-                     arg->func.args[1]);
+    if (arg->kind == BX_FUNC && arg->func.n >= 2 && strncmp(arg->func.func->name, "~~", 2) == 0) {
+        print_operator(p, arg, arg->func.func->name[2] == '*' ? "!~~*" : "!~~");
         return;
     }
     open(p);

@@ -12,6 +12,7 @@
 #include "sql/limits.h"
 #include "sql/reject.h"
 #include "sql/services/stats/stats_gather.h"
+#include "txn/admin/shown.h"
 #include "txn/run.h"
 
 enum {
@@ -144,6 +145,7 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
         goto out;
     owner = roles_owner_of(catalog, t, NULL);
     env.enums = &catalog->enums;
+    func_env_set_time(&env, txn_now(db->opts.space));
     (void)catalog_use_text_rules(catalog);
     o.env = &env;
     if (n == 0)

@@ -390,4 +390,10 @@ static inline struct item_offsets *func_item_offsets(const struct func_env *env)
     return env != NULL && env->offsets != NULL ? *env->offsets : NULL;
 }
 
+/* For work without a session: the check of a domain may read the clock in any expression. */
+static inline void func_env_set_time(struct func_env *env, int64_t now_ns)
+{
+    env->txn_us = env->stmt_us = now_ns / 1000;
+}
+
 #endif

@@ -10,6 +10,7 @@
 #include "sql/catalog/terms.h"
 #include "sql/exec/exec_rules.h"
 #include "storage/mvcc/mvcc_export.h"
+#include "txn/admin/shown.h"
 
 struct digester {
     const struct restore_comparison *c;
@@ -70,6 +71,7 @@ static enum status bind_indexes(struct digester *d, struct err *err)
 
     d->owner = roles_owner_of(c, d->t, NULL);
     d->env = (struct func_env){.enums = &c->enums, .user = &d->owner, .cancel = d->c->stop};
+    func_env_set_time(&d->env, txn_now(d->c->space));
     return bind_computed(&opts, d->t, 0, &d->rules.computed, &d->rules.n_computed, err);
 }
 

@@ -416,7 +416,7 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
     txn_allow_slack(t);
-    l->env.txn_us = l->env.stmt_us = txn_id_of(t).start / NS_PER_US;
+    func_env_set_time(&l->env, txn_id_of(t).start);
     TRY(make_rows(l, t, rows, err));
     l->has_stale_oids |= l->mapping.oids.has_missed;
     TRY(insert_rows(l, t, rows, err));
