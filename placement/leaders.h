@@ -4,6 +4,7 @@
  * Each node asks the voters of its tablets how many they lead, and hands a few tablets at a time to those that lead at least two fewer than it does. It has to ask: of a tablet
  * that has no replica here a node knows nothing, or what was true once. The catalog's tablet stays where it is, and so does one whose leader somebody has
  * chosen (a preference). Nodes that are slow (health.h) get nothing.
+ * Before that, a tablet goes to the region from which most of its locks and commits come (L15).
  *
  * Threads: one steps leaders_round.
  */

@@ -29,7 +29,8 @@ set(one_thread base/base base/keycodec base/lineage base/scram
   storage/paxos_notify storage/paxos_one storage/plog storage/record storage/sizing storage/snapshot storage/support storage/timers
   txn/keytree txn/load txn/lock txn/proof txn/readset txn/tsalloc txn/wants txn/wbuf
   recovery/backup_damage recovery/backup_folder recovery/backup_reader
-  placement/drill placement/gray placement/plan placement/policy placement/predict placement/survive placement/topology placement/view)
+  placement/drill placement/follow placement/gray placement/plan placement/policy
+  placement/predict placement/survive placement/topology placement/view)
 function(mrd_is_for_tsan out floor module source)
   file(STRINGS ${source} made REGEX "pthread_create")
   if(made OR NOT (floor STREQUAL "sql" OR "${floor}/${module}" IN_LIST one_thread))

@@ -147,6 +147,7 @@ struct txn {
     enum txn_isolation isolation;
     tstamp read_ts;          /* READ_ONLY, and READ_WRITE while it is lockless */
     bool lockless;           /* plain reads are at read_ts */
+    bool owes_validation;    /* it is lockless no more, and has yet to lock `reads` */
     bool records_reads;      /* txn_record_reads: `reads` has everything that it has read */
     bool widens_reads;       /* txn_widen_reads was called */
     bool repeats;            /* txn_preclaim was called */
@@ -168,6 +169,7 @@ struct txn {
     unsigned n_retries_left;   /* of its commit (T32); 0 unless its owner waits for that */
     uint64_t n_calls;          /* requests of its reads and locks to other nodes */
     struct prefetch *prefetch; /* owned (prefetch.h); NULL: nothing was prefetched */
+    struct held_rows *held;    /* owned (held_rows.h); NULL: there are none */
     unsigned n_journeys;       /* answers from another node, and one more for a read of the past */
     int64_t deadline_mono_ns, lock_timeout_ns;
     const bool *cancel;
@@ -233,6 +235,8 @@ enum status txn_fail_lost_locks(struct txn *t, struct err *err);
 bool txn_may_pipeline(const struct txn *t);
 /* Runs it on the caller's thread and takes what it learnt. */
 enum status txn_op_run(struct txn *t, struct op *op, struct err *err) MRD_CHECKED;
+/* txn_validate() and then txn_op_run() of a GET or GETS with a lock, in one call if possible. */
+enum status txn_op_run_validated(struct txn *t, struct op *op, struct err *err) MRD_CHECKED;
 static inline void txn_tell_meter(const struct txn *t, group_id tablet, unsigned n_calls)
 {
     if (t->meter.note != NULL)

@@ -64,14 +64,14 @@ static void find_held(struct sharing *s)
             s->held[s->first[s->tablets[i].is.now.at[k].node + 1]++] = i;
 }
 
-/* Where a policy names regions the lead stays in its region. */
+/* Where a policy names regions, or the clients have one, the lead stays in its region. */
 static bool may_lead(const struct sharing *s, size_t tablet, size_t node)
 {
     const struct plan_tablet *tb = &s->tablets[tablet];
     const struct replica *r = layout_find(&tb->is.now, node);
 
     return r != NULL && r->kind == REPLICA_VOTER && tb->back == NULL && !tb->stays &&
-           (tb->policy->leaders.n == 0 ||
+           ((tb->policy->leaders.n == 0 && !tb->load.guards_region) ||
             locality_same(&s->t->nodes[node].at, &s->t->nodes[s->leaders[tablet]].at,
                           DOMAIN_REGION));
 }

@@ -84,6 +84,7 @@ struct topology_replica {
 struct tablet_load {
     bool known; /* false: its leader, or its borders, are too new */
     int64_t least, most;
+    bool guards_region; /* its leader is in the region of its clients, or about to follow them */
 };
 
 /* As replicas. Tablets without a leader are missing. */

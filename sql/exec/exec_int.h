@@ -446,6 +446,8 @@ enum status lock_keeps_partners(struct node *n, const struct rte *r, const struc
                                 bool *out, struct err *err) MRD_CHECKED;
 /* FOR UPDATE: nobody may come to refer to the row. */
 enum status lock_note(struct node *n, struct bytes key, struct err *err) MRD_CHECKED;
+enum status lock_get_point(struct node *n, struct bytes key, enum txn_lock lock,
+                           struct bytes *out_value, struct err *err) MRD_CHECKED;
 
 /* exec_lock_rows.c */
 /* Does the node lock anything in this run? */

@@ -238,6 +238,25 @@ enum status lock_note(struct node *n, struct bytes key, struct err *err)
     return kept == NULL ? ST_OK : freed_note(kept, n->run->o.txn, key, err);
 }
 
+/* FOR UPDATE locks the keys of its rows when the statement ends. If this read takes that lock
+ * too, the later request does not leave the gateway (T49). */
+enum status lock_get_point(struct node *n, struct bytes key, enum txn_lock lock,
+                           struct bytes *out_value, struct err *err)
+{
+    const struct plan *p = n->plan;
+    struct mvcc_item item = {.key = key};
+    size_t got;
+    enum status st;
+
+    if (!p->scan.rte->lock_keys || p->scan.rte->deleted || lock != TXN_LOCK_EXCLUSIVE ||
+        !n->run->o.in_block || !p->scan.index->primary || p->n_filter > 0)
+        return txn_get(n->run->o.txn, key, lock, n->row_mem, out_value, &n->scan.point_ts, err);
+    st = txn_get_many(n->run->o.txn, &item, 1, TXN_LOCK_ROW_AND_KEY, n->row_mem, &got, err);
+    *out_value = item.value;
+    n->scan.point_ts = item.ts;
+    return st != ST_OK || item.found ? st : ST_NOTFOUND;
+}
+
 /* Whether the snapshot has a row that is not there. */
 static enum status is_visible(struct node *n, struct bytes key, bool *out, struct err *err)
 {

@@ -361,8 +361,7 @@ static enum status next_point(struct node *n, struct bytes *out_key, struct byte
     if (n->scan.spans.n == 1 && n->scan.at == 0) {
         TRY(scan_next_span(n, &span, err));
         *out_key = span.start;
-        return txn_get(n->run->o.txn, *out_key, lock_of(n), n->row_mem, out_value,
-                       &n->scan.point_ts, err);
+        return lock_get_point(n, *out_key, lock_of(n), out_value, err);
     }
     for (;;) {
         while ((item = lookups_next(l)) != NULL) {

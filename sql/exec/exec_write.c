@@ -193,12 +193,26 @@ static enum status look_in_exclusions(struct write_env *w, const struct datum *r
     return st;
 }
 
+static enum status find_duplicate(const struct write_env *w, const struct datum *row,
+                                  struct write_conflict *out, struct err *err)
+{
+    struct write_env own = *w;
+    struct known_keys known;
+    enum status st = write_know_keys(&own, row, &known, err);
+
+    own.known = &known;
+    return st != ST_OK ? st : look_in(&own, row, UINT64_MAX, false, out, err);
+}
+
 enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,
                                 bool lock, struct write_conflict *out, struct err *err)
 {
     enum status st = ST_OK;
 
     *out = (struct write_conflict){0};
+    if (w->conflict == CONFLICT_NONE && w->table->n_indexes > 1 && first == 0 && !lock &&
+        (w->known == NULL || w->known->n == 0))
+        return find_duplicate(w, row, out, err);
     if (w->conflict == CONFLICT_NOTHING)
         st = look_in_exclusions(w, row, first, out, err);
     if (st == ST_OK && out->index == NULL && first != 0)

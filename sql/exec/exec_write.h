@@ -56,6 +56,9 @@ struct write_conflict {
 enum status write_look_ahead(struct write_env *w, struct datum *const *rows, size_t n, size_t fresh,
                              struct arena *mem, struct known_keys *out,
                              struct err *err) MRD_CHECKED;
+/* The same for one row of a plain INSERT, if it has several unique keys. Results are in w->mem. */
+enum status write_know_keys(struct write_env *w, const struct datum *row, struct known_keys *out,
+                            struct err *err) MRD_CHECKED;
 /* ON CONFLICT DO UPDATE, before these rows are looked for: locks the rows that have their keys in the secondary indexes of `arbiters` (0: in any).
  * UPDATE and DELETE lock a row and then its entries; the other way round would close a circle with them that PostgreSQL does not have. */
 enum status write_lock_rows_first(struct write_env *w, struct datum *const *rows, size_t n,

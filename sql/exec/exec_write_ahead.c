@@ -188,6 +188,36 @@ out:
     return st;
 }
 
+/* The keys are asked for in the order of their indexes, and none after a duplicate. At the weak
+ * levels a request waits only for its first key (T36), so the row waits where PostgreSQL's does. */
+enum status write_know_keys(struct write_env *w, const struct datum *row, struct known_keys *out,
+                            struct err *err)
+{
+    const enum txn_lock lock = txn_can_await(w->txn) ? TXN_LOCK_IF_ABSENT : TXN_LOCK_EXCLUSIVE;
+    struct known_keys all = {0};
+    size_t n_unique = 0, got;
+    enum status st = ST_OK;
+
+    *out = all;
+    for (size_t i = 0; i < w->table->n_indexes; i++)
+        n_unique += must_be_free(w, &w->table->indexes[i], row);
+    if (n_unique < 2)
+        return ST_OK;
+    out->items = all.items = arena_alloc(w->mem, n_unique * sizeof *all.items);
+    TRY(add_wanted_keys(w, row, 0, w->mem, &all, err));
+    for (size_t i = 1; i < all.n; i++) {
+        if (bytes_cmp(all.items[i - 1].key, all.items[i].key) > 0)
+            return ST_OK;
+    }
+    for (bool is_free = true; is_free && out->n < all.n;) {
+        TRY(txn_get_many(w->txn, &all.items[out->n], all.n - out->n, lock, w->mem, &got, err));
+        for (; got > 0; got--)
+            is_free &= !all.items[out->n++].found;
+    }
+out:
+    return st;
+}
+
 void write_prefetch_keys(struct write_env *w, const struct datum *old, const struct datum *fresh)
 {
     for (size_t i = 0; i < w->table->n_indexes; i++) {

@@ -18,6 +18,7 @@
 #include "txn/admin/space_admission.h"
 #include "txn/core/keytree.h"
 #include "txn/gateway/isolation.h"
+#include "txn/gateway/row_locks.h"
 
 enum {
     CONTENDED_TXNS = 16,
@@ -177,7 +178,10 @@ enum status session_take_snapshot(struct session *s, const struct prepared *p, b
     session_limit_waits(s);
     if (!s->touched && (s->state == SESSION_IN_TXN || s->gave_way))
         TRY(preclaim_if_repeated(s, p, err));
-    st = reads_lock(s, writes) ? txn_validate(s->txn, err) : take_snapshot(s, session_renew, err);
+    if (reads_lock(s, writes))
+        txn_end_snapshot(s->txn);
+    else
+        st = take_snapshot(s, session_renew, err);
 out:
     return st;
 }

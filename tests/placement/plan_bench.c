@@ -57,12 +57,12 @@ static void make_tablet(struct cluster *c, size_t i, enum situation s)
                                .is.now = {.n = REGIONS, .n_votes = REGIONS},
                                .preferred = c->t.n,
                                .bytes = rng_between(&c->rng, 100, 500) * MIB,
-                               .load = {true, 10, 12}};
+                               .load = {true, 10, 12, false}};
     for (size_t k = 0; k < REGIONS; k++)
         tb->is.now.at[k] = (struct replica){any_node(c, k, s), REPLICA_VOTER};
     tb->leader = tb->is.now.at[i % REGIONS].node;
     if (s == HOT_SPOTS && tb->leader % ONE_IN == 0 && i % 10 == 0)
-        tb->load = (struct tablet_load){true, 1000, 1100};
+        tb->load = (struct tablet_load){true, 1000, 1100, false};
 }
 
 static void plan(struct cluster *c, const char *what)

@@ -109,7 +109,7 @@ static struct tablet_load load_of(const struct world *w, const struct sgroup *g)
 {
     if (w->now - g->led_at < MEASURED)
         return (struct tablet_load){.known = false};
-    return (struct tablet_load){true, g->load - g->load / 20, g->load + g->load / 20};
+    return (struct tablet_load){true, g->load - g->load / 20, g->load + g->load / 20, false};
 }
 
 static void see_tablets(const struct world *w, const struct snode *n, struct view *v)

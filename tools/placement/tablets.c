@@ -104,12 +104,13 @@ static enum placement_exit find_tablets(struct world *w, struct plan_tablet **ou
     all = arena_zalloc(&w->mem, n * sizeof *all);
     mrd_rewind(r);
     for (size_t i = 0; i < n && mrd_next(r) == MRD_OK; i++)
-        all[i] = (struct plan_tablet){.group = (group_id)mrd_get_int64(r, 0),
-                                      .policy = &w->policy,
-                                      .leader = w->topology.n,
-                                      .preferred = w->topology.n,
-                                      .bytes = mrd_get_int64(r, 1),
-                                      .load = {true, mrd_get_int64(r, 2), mrd_get_int64(r, 2)}};
+        all[i] =
+            (struct plan_tablet){.group = (group_id)mrd_get_int64(r, 0),
+                                 .policy = &w->policy,
+                                 .leader = w->topology.n,
+                                 .preferred = w->topology.n,
+                                 .bytes = mrd_get_int64(r, 1),
+                                 .load = {true, mrd_get_int64(r, 2), mrd_get_int64(r, 2), false}};
     mrd_rows_close(r);
     *out = all;
     *out_n = n;

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "txn/gateway/held_rows.h"
 #include "txn/space_int.h"
 
 enum { SLICE_BYTES = 64 * 1024 };
@@ -71,6 +72,7 @@ static void reopen(struct txn *t)
 {
     t->state = TXN_OPEN;
     t->n_retries_left--;
+    held_forget(t);
     for (struct txn_part *p = &t->part; p != NULL; p = p->more) {
         if (!p->held_before_commit || MUTATED(retry_forgets_epochs))
             p->term = 0;

@@ -10,6 +10,7 @@
 #include "txn/commit/commit_many.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/commit/txn_name.h"
+#include "txn/gateway/held_rows.h"
 #include "txn/gateway/large.h"
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/prefetch.h"
@@ -617,6 +618,7 @@ void txn_free(struct txn *t)
     if (t->late != NULL)
         late_free(t);
     txn_prefetch_clear(t);
+    held_forget(t);
     if (t->over != NULL || t->wound != NULL) { /* free(NULL) takes the allocator's slow path */
         free(t->over);
         free(t->wound);

@@ -21,6 +21,10 @@ enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock,
  * those who only lock rows at a weak level (T39). */
 void txn_scan_admit_lockers(struct txn_scan *sc);
 
+/* Like txn_validate(), but the earlier reads are locked only with the next lock or write, which may
+ * save a call (T19). */
+void txn_end_snapshot(struct txn *t);
+
 /* Must precede the write of a new row. If the transaction has deleted another row at that key,
  * those who wait for the old row will not take the new one for it. */
 enum status txn_begin_row(struct txn *t, struct bytes key, struct err *err) MRD_CHECKED;

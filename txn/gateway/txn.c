@@ -11,6 +11,7 @@
 #include "txn/changes/tracked.h"
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/carried.h"
+#include "txn/gateway/held_rows.h"
 #include "txn/gateway/long_waits.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
@@ -52,9 +53,10 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->n_calls = t->stale_group = t->home = 0;
     t->home_start = (struct buf){0};
     t->prefetch = NULL;
+    t->held = NULL;
     t->mode = opts->mode;
     t->isolation = opts->isolation;
-    t->lockless = t->repeats = t->records_reads = t->widens_reads = false;
+    t->lockless = t->owes_validation = t->repeats = t->records_reads = t->widens_reads = false;
     t->wants = opts->wants;
     if (t->wants != NULL)
         wants_begin(t->wants);
@@ -412,7 +414,11 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     struct err own;
     enum status st;
 
-    if (t->prefetch != NULL && prefetch_answer(t, &op->rq, &op->a, &st))
+    if (t->owes_validation && locks && !request_validates_first(&op->rq) &&
+        (st = txn_validate(t, err)) != ST_OK)
+        return st;
+    if ((t->held != NULL && held_answer(t, &op->rq, &op->a, &st)) ||
+        (t->prefetch != NULL && prefetch_answer(t, &op->rq, &op->a, &st)))
         return st;
     op->waits_long = txn_waits_long;
     op->waits_arg = t;
@@ -438,6 +444,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     } while (op->moved);
     if (locks && (st == ST_OK || st == ST_NOTFOUND))
         txn_note_stood(t, op, asked);
+    if (op->n_calls > 0)
+        held_note(t, op, st);
     if (t->meter.note != NULL)
         txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);
@@ -542,7 +550,7 @@ static enum status get_committed(struct txn *t, struct bytes key, int mode, stru
     txn_op_init(t, &op, REQUEST_GET, mode);
     op.a.mem = mem;
     op.rq.start = key;
-    st = txn_op_run(t, &op, err);
+    st = (mode != 0 ? txn_op_run_validated : txn_op_run)(t, &op, err);
     if (st == ST_OK) {
         *out_value = op.a.value;
         *out_ts = op.a.ts;
@@ -608,8 +616,6 @@ static enum status get_stored(struct txn *t, struct bytes key, enum txn_lock loc
         return get_private(t, key, mem, out_value, out_ts, err);
     if (lock == TXN_LOCK_EXCLUSIVE || lock == TXN_LOCK_NEW_KEY)
         txn_want(t, key);
-    if (mode != 0)
-        TRY(txn_validate(t, err));
     TRY(txn_own_value(t, key, &own, err));
     if (own != NULL) {
         if (mode == LOCK_EXCLUSIVE && !local_has(t->local, key))

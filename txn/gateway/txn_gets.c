@@ -78,6 +78,8 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
     struct op op;
     enum status st;
 
+    if (way.mode != 0 && is_scattered && (st = txn_validate(t, err)) != ST_OK)
+        return st;
     if (n > TXN_GETS_MAX && !is_scattered)
         n = TXN_GETS_MAX;
     if (way.mode == 0 && !is_scattered) {
@@ -99,7 +101,9 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
     op.a.mem = mem;
     op.rq.items = items;
     op.rq.n_items = n;
-    st = is_scattered ? gets_run_scattered(t, &op, err) : txn_op_run(t, &op, err);
+    st = is_scattered    ? gets_run_scattered(t, &op, err)
+         : way.mode != 0 ? txn_op_run_validated(t, &op, err)
+                         : txn_op_run(t, &op, err);
     if (st == ST_OK)
         *out_n = op.a.n_got;
     op_fini(&op);
@@ -258,8 +262,6 @@ static enum status get_many(struct txn *t, struct mvcc_item *items, size_t n, en
     }
     if (range != NULL)
         return private_gets(t, range, items, n < TXN_GETS_MAX ? n : TXN_GETS_MAX, mem, out_n, err);
-    if (txn_lock_mode(t, lock) != 0)
-        TRY(txn_validate(t, err));
     way.mode = txn_lock_mode(t, lock);
     st = t->has_writes || t->local != NULL ? gets_over_own(t, items, n, lock, way, mem, out_n, err)
                                            : gets_committed(t, items, n, way, mem, out_n, err);

@@ -1,8 +1,10 @@
 /* Savepoints: marks in the write buffer, and the row locks that were taken after them (T37). */
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/changes/steps.h"
 #include "txn/gateway/carried.h"
+#include "txn/gateway/held_rows.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/row_locks.h"
@@ -142,6 +144,8 @@ bool txn_unlock_from(struct txn *t, uint32_t since, const group_id *kept, size_t
     int64_t deadline = space_mono(t->s) + UNLOCK_TIMEOUT_S * (int64_t)NS_PER_S;
     bool all = true;
 
+    if (!MUTATED(held_row_outlives_lock))
+        held_forget(t);
     t->n_savepoints++;
     txn_ask_parts(t, &(struct txn_parts_work){&u, REQUEST_UNLOCK, has_locks_to_release,
                                               prepare_unlock, note_unlocked});

@@ -4,12 +4,13 @@
 #include "base/mutant.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/late_reads.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/gateway/scattered_validate.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/run.h"
 #include "txn/space_int.h"
 
-enum { RENEWALS_MAX = 100, RENEWAL_PAUSE_MS = 1 };
+enum { RENEWALS_MAX = 100, RENEWAL_PAUSE_MS = 1, CARRIED_SPANS_MAX = 16 };
 
 /* Reads at this moment will go by the schema that is set. */
 static enum status take_moment(struct txn *t, struct err *err)
@@ -51,6 +52,8 @@ enum status txn_snapshot(struct txn *t, struct err *err)
     enum status st;
 
     TRY(txn_usable(t, err));
+    if (t->owes_validation && !MUTATED(snapshot_before_validation))
+        TRY(txn_validate(t, err));
     if (t->late != NULL) { /* it locks what it reads from now on */
         late_begin_statement(t);
         return ST_OK;
@@ -207,14 +210,70 @@ enum status txn_lock_reads(struct txn *t, struct readset *r, struct err *err)
     return st;
 }
 
-enum status txn_validate(struct txn *t, struct err *err)
+void txn_end_snapshot(struct txn *t)
 {
     if (!t->lockless || t->isolation != TXN_SERIALIZABLE)
-        return ST_OK;
+        return;
     t->lockless = false;
     if (MUTATED(written_before_validated))
         t->reads.n = 0;
+    t->owes_validation = t->reads.n > 0;
+}
+
+enum status txn_validate(struct txn *t, struct err *err)
+{
+    txn_end_snapshot(t);
+    if (!t->owes_validation || t->mode == TXN_READ_ONLY) /* a peek reads at another time */
+        return ST_OK;
+    t->owes_validation = false;
     return t->reads.n == 0 ? ST_OK : txn_lock_reads(t, &t->reads, err);
+}
+
+/* Puts the reads that lie in the request's tablet into the request, and returns the position of
+ * the first one. */
+static size_t attach_reads(struct txn *t, struct request *rq)
+{
+    struct readset *r = &t->reads;
+    bool below;
+    const struct bytes key = request_key(rq, &below);
+    size_t first = 0, n = 0;
+    group_id group;
+
+    if (r->n > CARRIED_SPANS_MAX || rq->t != t->read_ts || rq->wait != TXN_WAITS ||
+        t->prefetch != NULL || !txn_has_lock_terms(t) || space_leads(t->s, key) != NULL)
+        return 0;
+    group = routes_find(&t->s->routes, key, false, NULL).group;
+    readset_unite(r);
+    for (size_t i = 0; group != 0 && i < r->n; i++) {
+        if (routes_find(&t->s->routes, r->spans[i].start, false, NULL).group != group)
+            continue;
+        first = n == 0 ? i : first;
+        n = i - first + 1;
+    }
+    rq->spans = &r->spans[first];
+    rq->n_spans = n;
+    return first;
+}
+
+/* A request that fails leaves the validation to the next one. */
+enum status txn_op_run_validated(struct txn *t, struct op *op, struct err *err)
+{
+    struct readset *r = &t->reads;
+    enum status st, validated;
+    size_t first;
+
+    txn_end_snapshot(t);
+    first = t->owes_validation ? attach_reads(t, &op->rq) : 0;
+    st = txn_op_run(t, op, err);
+    if (op->rq.n_spans == 0 || (st != ST_OK && st != ST_NOTFOUND))
+        return st;
+    if (op->a.is_validated || MUTATED(carried_reads_assumed_valid)) {
+        r->n -= op->rq.n_spans;
+        memmove(&r->spans[first], &r->spans[first + op->rq.n_spans],
+                (r->n - first) * sizeof *r->spans);
+    }
+    validated = txn_validate(t, err);
+    return validated != ST_OK ? validated : st;
 }
 
 enum status txn_lock_unchanged(struct txn *t, struct bytes start, struct bytes end, struct err *err)

@@ -11,6 +11,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "txn/core/idmap.h"
+#include "txn/core/origins.h"
 #include "txn/core/tsalloc.h"
 #include "txn/range/leader.h"
 #include "txn/txn_step.h"
@@ -152,7 +153,9 @@ struct leader {
     struct leader_options o;
     bool
         has_catalog; /* its tablet holds the catalog: it knows which version of the schema is in force */
-    struct load *load; /* owned, as the next */
+    struct origins origins;
+    _Atomic bool guards_region; /* txn_tablet_guard_region() */
+    struct load *load;          /* owned, as the next */
     struct readmark *marks;
     struct buf mapped;
     _Atomic uint64_t term; /* written under mu; 0: does not lead */

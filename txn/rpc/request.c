@@ -428,6 +428,22 @@ static enum status run_validate(struct leader *l, struct request *rq, struct ans
                            &a->resume, err);
 }
 
+/* T19: what a split or a limit leaves undone, the gateway validates by itself. */
+static enum status validate_first(struct leader *l, struct request *rq, struct answer *a,
+                                  struct leader_wait *w, struct err *err)
+{
+    bool below;
+    enum status st;
+
+    a->is_validated = false;
+    if (!range_holds(leader_range(l), request_key(rq, &below)) ||
+        !range_holds(leader_range(l), rq->spans[0].start))
+        return ST_OK;
+    st = run_validate(l, rq, a, w, err);
+    a->is_validated = st == ST_OK && !w->parked && a->n_got == rq->n_spans;
+    return st;
+}
+
 /* T18: `end`, if any, is a key that the transaction writes and takes for another tablet's. Earlier
  * releases ignore it. */
 static enum status run_vote(struct leader *l, struct request *rq, struct answer *a,
@@ -671,7 +687,11 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
     /* A staged batch is run again at every event while it waits, and is no reason to split. */
     if (writes && rq->kind != REQUEST_STAGE && !rq->background)
         note_writes(l, &rq->commit);
-    st = run(l, rq, a, w, err);
+    if ((writes || rq->mode != 0) && !rq->background && !w->waited_for_lock)
+        origins_note(&l->origins, rq->ref.gateway);
+    st = request_validates_first(rq) ? validate_first(l, rq, a, w, err) : ST_OK;
+    if (st == ST_OK && !w->parked)
+        st = run(l, rq, a, w, err);
     if (w->parked && rq->ref.waited_ms != 0 && !MUTATED(wait_starts_again))
         leader_resume_wait(l, w, rq->ref.waited_ms);
     if (w->parked || writes || (st != ST_OK && st != ST_NOTFOUND))

@@ -51,7 +51,7 @@ struct request {
     size_t n_items;
     bool visible; /* GETS with a lock: only what is there at t is locked, and found */
     enum txn_patience_for_locks wait; /* of these */
-    struct key_span *spans;           /* VALIDATE, SCANS */
+    struct key_span *spans;           /* VALIDATE, SCANS; GET, GETS: reads to validate first */
     size_t n_spans;
     struct leader_commit commit; /* COMMIT, PREPARE; OUTCOME: its id; INTENTS: its writes */
     uint32_t number;             /* INTENTS; UNLOCK: the savepoint */
@@ -102,6 +102,7 @@ struct answer {
     size_t n_rows, cap_rows, row_bytes;
     bool done;           /* SCAN, DIGEST, OUTCOME: no tablet is left to ask */
     struct bytes resume; /* VALIDATE: as leader_validate has it */
+    bool is_validated;   /* GET, GETS: all of the request's spans are */
     struct leader_lease lease;
     struct mvcc_digest digest;
     struct conflict cause; /* it still waits: for what */
@@ -112,6 +113,11 @@ void answer_add(struct answer *a, struct bytes key, tstamp ts, struct bytes valu
 
 /* The key that says whose it is; below: the keys just below it. An empty one that is not below: the first. */
 struct bytes request_key(const struct request *rq, bool *out_below);
+static inline bool request_validates_first(const struct request *rq)
+{
+    return rq->n_spans > 0 && (rq->kind == REQUEST_GET || rq->kind == REQUEST_GETS);
+}
+
 /* Must it be answered by the group that is named, as that holds the locks? */
 bool request_is_bound(const struct request *rq);
 /* Does the transaction hold locks there afterwards, or may it? */

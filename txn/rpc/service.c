@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
-#include "storage/engine/engine_warm.h"
 #include "txn/admin/map.h"
 #include "txn/admin/version.h"
 #include "txn/changes/quiet_check.h"
@@ -15,13 +14,14 @@
 #include "txn/rpc/batch_reply.h"
 #include "txn/rpc/leader_times.h"
 #include "txn/rpc/notice.h"
+#include "txn/rpc/quick.h"
 #include "txn/rpc/route_fetch.h"
 #include "txn/rpc/wire_int.h"
 #include "txn/space_int.h"
 
 enum {
     WAIT_MAX_MS = 10000,
-    INLINE_MAX_US = 500, /* for so long the reads of one frame may delay its connection */
+    INLINE_MAX_US = 500, /* for so long the requests of one frame may delay its connection */
     READ_AHEAD_MS =
         20 /* of this node's latest: what the bounds of two right clocks may differ by */
 };
@@ -583,24 +583,17 @@ static void list_locked(struct service *v, struct served *x)
     v->n++;
 }
 
-/* A read by key and a read index request (T22) take less time than waking a pool thread. The
- * receiving thread serves them, unless a read might wait for the disk or have to move intents. */
+/* The receiving thread serves such a request. If that is parked, it goes on in the pool. */
 static bool is_quick(struct served *x, int64_t received_mono)
 {
     struct txn_space *s = x->v->s;
-    struct group *g;
-    struct err err;
+    struct err err; /* the pool reports a malformed request */
 
-    if (x->type != WIRE_CALL || s->o.hand != NULL || !wire_has_version(x->payload, WIRE_VERSION) ||
-        mono_now() - received_mono > INLINE_MAX_US * (int64_t)NS_PER_US)
-        return false;
-    if (wire_is_kind(x->payload, REQUEST_POINT))
-        return decode(x, &err) == ST_OK;
-    if (!wire_is_kind(x->payload, REQUEST_GET) || !engine_is_warm(s->engine) ||
-        decode(x, &err) != ST_OK)
-        return false; /* the pool reports a malformed request */
-    g = store_group_at(s->o.store, x->rq.start);
-    return g != NULL && !tablet_has_intents(group_tablet(g));
+    return x->type == WIRE_CALL && s->o.hand == NULL &&
+           wire_has_version(x->payload, WIRE_VERSION) &&
+           mono_now() - received_mono <= INLINE_MAX_US * (int64_t)NS_PER_US &&
+           quick_is_candidate(s, x->payload) && decode(x, &err) == ST_OK &&
+           quick_is_request(s, &x->rq);
 }
 
 /* Batches leave a quarter of the node's requests to those that come alone, such as commits. */

@@ -30,7 +30,7 @@ enum {
         128 /* with LOCK_EXCLUSIVE: ROW_AND_KEY; VISIBLE, LOCK_SHARED: KEY_SHARED. Older leaders lock the row alone */
 };
 enum { WRITE_TOMBSTONE = 1, WRITE_MOVED = 2, WRITE_TRACKED = 4 };
-enum { REF_KEEPS_ID = 1, REF_AWAITS_CACHES = 2 };
+enum { REF_KEEPS_ID = 1, REF_AWAITS_CACHES = 2, REF_HAS_READS = 4, REF_FLAGS = 7 };
 
 /* Values. */
 
@@ -392,7 +392,8 @@ static bool may_have_terms(enum request_kind kind)
 static void put_terms(struct buf *b, const struct request *rq)
 {
     const struct leader_ref *ref = &rq->ref;
-    int flags = (ref->keeps_id ? REF_KEEPS_ID : 0) | (ref->awaits_caches ? REF_AWAITS_CACHES : 0);
+    int flags = (ref->keeps_id ? REF_KEEPS_ID : 0) | (ref->awaits_caches ? REF_AWAITS_CACHES : 0) |
+                (request_validates_first(rq) ? REF_HAS_READS : 0);
     bool has_terms = ref->terms.savepoint != 0 || ref->terms.promises != 0;
     bool has_more =
         (flags != 0 || ref->waited_ms != 0 || ref->name_start != 0) && request_locks(rq->kind);
@@ -407,9 +408,11 @@ static void put_terms(struct buf *b, const struct request *rq)
         buf_put_u32(b, ref->waited_ms);
         buf_put_u64(b, (uint64_t)ref->name_start);
     }
+    if ((flags & REF_HAS_READS) != 0)
+        put_spans(b, rq);
 }
 
-static void get_terms(struct rd *rd, struct request *rq)
+static void get_terms(struct rd *rd, struct arena *mem, struct request *rq)
 {
     uint8_t flags;
 
@@ -424,7 +427,9 @@ static void get_terms(struct rd *rd, struct request *rq)
     rq->ref.awaits_caches = (flags & REF_AWAITS_CACHES) != 0;
     rq->ref.waited_ms = rd_u32(rd);
     rq->ref.name_start = (tstamp)rd_u64(rd);
-    rd->bad |= flags > (REF_KEEPS_ID | REF_AWAITS_CACHES) || rq->ref.name_start < 0;
+    rd->bad |= flags > REF_FLAGS || rq->ref.name_start < 0;
+    if ((flags & REF_HAS_READS) != 0)
+        rd->bad |= rq->mode == 0 || !get_spans(rd, mem, rq) || !request_validates_first(rq);
 }
 
 static bool has_number(enum request_kind kind)
@@ -676,7 +681,7 @@ enum status wire_get_request(struct bytes in, struct arena *mem, struct request 
         get_changes(&rd, &rq);
     if (filtered)
         good = good && (wire_has_reducer(in) ? get_reducer(&rd, &rq) : get_filter(&rd, &rq));
-    get_terms(&rd, &rq);
+    get_terms(&rd, mem, &rq);
     if (rd.bad || rd_left(&rd) != 0 || !good || !is_sound(&rq)) {
         st = wire_malformed(err);
         goto out;

@@ -551,6 +551,8 @@ void wire_put_answer(struct buf *b, const struct request *rq, enum wire_what wha
         buf_put_u64(b, (uint64_t)a->seen.newest);
         buf_put_u64(b, a->seen.n_versions);
         put_body(b, rq, st, a);
+        if (request_validates_first(rq))
+            buf_put_u8(b, a->is_validated);
         if (wire_wants_proof(rq))
             put_proof(b, rq->proof);
     } else if (what == WIRE_ENDED) {
@@ -598,6 +600,8 @@ enum status wire_get_answer(struct bytes in, struct request *rq, enum wire_what 
     } else if (has_body((enum wire_what)what, st)) {
         get_seen(&rd, &a->seen);
         get_body(&rd, rq, a);
+        if (request_validates_first(rq))
+            a->is_validated = rd_u8(&rd) != 0;
         if (wire_wants_proof(rq) && rd_left(&rd) > 0) /* an older node sends none */
             get_proof(&rd, rq->proof);
     } else if (what == WIRE_ENDED) {

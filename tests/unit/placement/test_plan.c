@@ -375,7 +375,7 @@ static void make_hot_spot(struct world *w, struct tablet_load busy)
     set_policy(w, 0, "voters (a 3)");
     for (int i = 0; i < 12; i++) {
         add_tablet(w, 0, i < 4 ? "123" : i < 8 ? "213" : "312", 100);
-        w->tablets[i].load = i < 3 ? busy : (struct tablet_load){true, 5, 15};
+        w->tablets[i].load = i < 3 ? busy : (struct tablet_load){true, 5, 15, false};
     }
 }
 
@@ -385,7 +385,7 @@ static void busy_tablets_are_led_apart_and_each_node_leads_as_many_as_before(voi
     struct world w;
 
     (void)state;
-    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500});
+    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500, false});
     assert_int_equal(check_plan(&w), 4);
     for (size_t i = 0; i < w.n; i++) {
         load[w.tablets[i].leader] += w.tablets[i].load.least;
@@ -400,7 +400,8 @@ static void busy_tablets_are_led_apart_and_each_node_leads_as_many_as_before(voi
 
 static void load_that_is_slight_unsteady_or_not_measured_moves_nothing(void **state)
 {
-    static const struct tablet_load loads[] = {{true, 50, 60}, {true, 0, 90000}, {false, 0, 0}};
+    static const struct tablet_load loads[] = {
+        {true, 50, 60, false}, {true, 0, 90000, false}, {false, 0, 0, false}};
     struct world w;
 
     (void)state;
@@ -409,7 +410,7 @@ static void load_that_is_slight_unsteady_or_not_measured_moves_nothing(void **st
         assert_int_equal(check_plan(&w), 0);
         arena_fini(&w.mem);
     }
-    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500});
+    make_hot_spot(&w, (struct tablet_load){true, 5000, 5500, false});
     w.tablets[4].load.known = w.tablets[8].load.known = false; /* they may be as busy */
     assert_int_equal(check_plan(&w), 0);
     arena_fini(&w.mem);
@@ -462,7 +463,7 @@ static void make_random_world(struct rng *r, struct world *w)
                                    .policy = &w->policies[rng_below(r, POLICIES)],
                                    .leader = n,
                                    .bytes = rng_between(r, 0, 1000) * MB,
-                                   .load = {true, 0, rng_between(r, 0, 100)}};
+                                   .load = {true, 0, rng_between(r, 0, 100), false}};
         for (size_t k = 0; k < n; k++)
             w->t.nodes[k].replicas = rng_between(r, 0, 5);
         if (layout_choose(&w->t, &w->policies[rng_below(r, POLICIES)], &tb->is.now, NULL) != ST_OK)
@@ -554,7 +555,7 @@ static void load_in_any_world_is_shared_by_one_plan(void **state)
         for (size_t i = 0; i < w.n; i++) {
             int64_t load = rng_between(&r, 0, rng_chance(&r, 0.3) ? 5000 : 50);
 
-            w.tablets[i].load = (struct tablet_load){true, load, load + load / 10};
+            w.tablets[i].load = (struct tablet_load){true, load, load + load / 10, false};
         }
         plan_make(&w.t, w.tablets, w.n, &p);
         n_steps += p.n;

@@ -38,6 +38,7 @@ void txn_prefetch_begin(struct txn *t) {}
 void txn_prefetch_key(struct txn *t, struct bytes key, enum txn_lock lock) {}
 void txn_prefetch_scan(struct txn *t, const struct txn_scan_options *scan) {}
 void txn_prefetch_clear(struct txn *t) {}
+void txn_end_snapshot(struct txn *t) {}
 void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock) {}
 
 enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)

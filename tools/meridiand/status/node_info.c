@@ -20,6 +20,7 @@
 #include "tools/meridiand/status/node_extras.h"
 #include "tools/meridiand/status/node_report.h"
 #include "txn/admin/admin.h"
+#include "txn/admin/traffic.h"
 
 enum { SYNCS_TURN_S = 30, ASK_AGAIN_MS = 20 };
 
@@ -116,7 +117,8 @@ static struct tablet_load load_of(const struct cluster_info *info, struct group 
 
     if (!s.known || s.most > UINT32_MAX)
         return (struct tablet_load){.known = false};
-    return (struct tablet_load){true, (int64_t)s.least, (int64_t)s.most};
+    return (struct tablet_load){true, (int64_t)s.least, (int64_t)s.most,
+                                txn_tablet_guards_region(g)};
 }
 
 /* What only a leader knows of the others. */

@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+/* Earlier releases take LOAD_GUARDED for LOAD_KNOWN. */
+enum { LOAD_UNKNOWN = 0, LOAD_KNOWN = 1, LOAD_GUARDED = 2 };
+
 enum { FORMAT = 4 };
 
 static void put_delay(struct buf *out, struct delay d)
@@ -88,7 +91,9 @@ static void put_tablets(struct buf *out, const struct node_report *r)
         buf_put_varint(out, r->tablets[i].group);
         buf_put_bytes(out, r->tablets[i].start);
         buf_put_varint(out, r->tablets[i].bytes);
-        buf_put_u8(out, r->tablets[i].load.known);
+        buf_put_u8(out, !r->tablets[i].load.known          ? LOAD_UNKNOWN
+                        : r->tablets[i].load.guards_region ? LOAD_GUARDED
+                                                           : LOAD_KNOWN);
         buf_put_varint(out, (uint64_t)r->tablets[i].load.least);
         buf_put_varint(out, (uint64_t)r->tablets[i].load.most);
     }
@@ -96,12 +101,13 @@ static void put_tablets(struct buf *out, const struct node_report *r)
 
 static struct tablet_load get_load(struct rd *r)
 {
-    bool known = rd_u8(r) != 0;
+    uint8_t state = rd_u8(r);
     uint64_t least = rd_varint(r);
     uint64_t most = rd_varint(r);
 
     r->bad |= least > most || most > UINT32_MAX;
-    return (struct tablet_load){known, (int64_t)least, (int64_t)most};
+    return (struct tablet_load){state != LOAD_UNKNOWN, (int64_t)least, (int64_t)most,
+                                state == LOAD_GUARDED};
 }
 
 static void get_tablets(struct rd *r, struct arena *mem, struct node_report *out)
