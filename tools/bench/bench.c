@@ -1,4 +1,5 @@
 #include "tools/bench/bench.h"
+#include "base/check.h"
 
 #include <signal.h>
 #include <stdarg.h>
@@ -24,7 +25,8 @@ static const struct {
     {"watches", "Measure the memory, idle CPU and latency of many watches.", bench_watches},
     {"readers", "Measure readers of changes in a failover, far behind, or idle.", bench_readers},
 };
-enum { READY_MS = 30000 };
+enum { READY_MS = 30000, RETRY_S = 60, RETRY_PAUSE_MS = 100 };
+enum { PROCESSES_MAX = 2 * BENCH_CLIENTS_MAX };
 enum { N_BENCHES = sizeof benches / sizeof benches[0] };
 
 static void help(FILE *to)
@@ -68,6 +70,40 @@ bool bench_failed(const char *fmt, ...)
     va_end(ap);
     (void)fputc('\n', stderr);
     return false;
+}
+
+bool bench_sql_failed(struct mrd_conn *c)
+{
+    return bench_failed("%s: %s", mrd_error(c)->sqlstate, mrd_error(c)->message);
+}
+
+bool bench_sql(struct mrd_conn *c, const char *format, ...)
+{
+    int64_t until = mono_now() + RETRY_S * (int64_t)NS_PER_S;
+    enum mrd_status st;
+    char *sql;
+    int length;
+    va_list ap;
+
+    va_start(ap, format);
+    length = vasprintf(&sql, format, ap);
+    va_end(ap);
+    ASSERT(length >= 0);
+    while ((st = mrd_run(c, sql, NULL)) == MRD_RETRY && mono_now() < until)
+        mono_sleep_until(mono_now() + RETRY_PAUSE_MS * (int64_t)NS_PER_MS);
+    free(sql);
+    return st == MRD_OK || bench_sql_failed(c);
+}
+
+void bench_usage(const pid_t *pids, size_t n, bool with_children, struct proc_usage *out)
+{
+    pid_t all[PROCESSES_MAX];
+    size_t n_all = n;
+
+    memcpy(all, pids, n * sizeof *all);
+    for (size_t i = 0; with_children && i < n; i++)
+        n_all += proc_children_of(pids[i], all + n_all, PROCESSES_MAX - n_all);
+    proc_usage_of(all, n_all, out);
 }
 
 double bench_median(double *figures, size_t n)

@@ -31,6 +31,12 @@ int bench_readers(int argc, char **argv);
 
 /* Says what went wrong; returns false. */
 bool bench_failed(const char *fmt, ...) MRD_PRINTF(1, 2);
+struct mrd_conn;
+/* Says what the connection's last error was; returns false. */
+bool bench_sql_failed(struct mrd_conn *c);
+/* Runs a statement, for up to a minute while it may be retried. False: it has been said why not. */
+bool bench_sql(struct mrd_conn *c, const char *format, ...) MRD_PRINTF(2, 3);
+void bench_usage(const pid_t *pids, size_t n, bool with_children, struct proc_usage *out);
 /* A cluster that takes writes; NULL: it has been said why not. */
 struct local_cluster *bench_start(const struct local_options *opts);
 /* Says where it lies if data and logs are kept. NULL is fine. */
@@ -104,7 +110,6 @@ struct bench_run {
 
 /* Makes the table and fills it with every key. False: it has been said why not. */
 bool kv_load(const struct bench *b);
-struct mrd_conn;
 /* Creates an empty table of n tablets, and waits until the nodes share their leaders. */
 bool kv_add_idle_tablets(struct mrd_conn *c, int64_t n, size_t n_nodes);
 /* False: no client could connect; first_error says why. */

@@ -21,8 +21,7 @@ enum {
     CUT_BATCH = 50,
     SHARED_S = 600,
     CLIENT_STACK = 256 * 1024,
-    VALUE_MAX = 4096,
-    PROCESSES_MAX = 2 * BENCH_CLIENTS_MAX
+    VALUE_MAX = 4096
 };
 
 #define STALL_MAX_NS (30 * (int64_t)NS_PER_S)
@@ -313,17 +312,6 @@ static struct disk_usage disk_now(const struct bench *b)
     return b->disk_path == NULL ? (struct disk_usage){0} : disk_usage_of(b->disk_path);
 }
 
-static void usage_now(const struct bench *b, struct proc_usage *out)
-{
-    pid_t pids[PROCESSES_MAX];
-    size_t n = b->n_pids;
-
-    memcpy(pids, b->pids, n * sizeof *pids);
-    for (size_t i = 0; b->counts_children && i < b->n_pids; i++)
-        n += proc_children_of(b->pids[i], pids + n, PROCESSES_MAX - n);
-    proc_usage_of(pids, n, out);
-}
-
 /* Usage is read while the clients still are connected: a thread's CPU time goes with the thread.
  * They pause meanwhile, because on a busy machine that takes seconds. */
 static void measure(struct crowd *cr)
@@ -340,7 +328,7 @@ static void measure(struct crowd *cr)
     mono_sleep_until(mono_now() + b->warmup_ns);
     cr->phase = PHASE_PAUSE;
     counts_now(b, counts);
-    usage_now(b, &before);
+    bench_usage(b->pids, b->n_pids, b->counts_children, &before);
     d0 = disk_now(b);
     cpu = own_cpu_s();
     cr->next_due = start = mono_now();
@@ -352,7 +340,7 @@ static void measure(struct crowd *cr)
     cr->phase = PHASE_PAUSE;
     run->elapsed_s = (double)(mono_now() - start) / NS_PER_S;
     run->client_cpu_s = own_cpu_s() - cpu;
-    usage_now(b, &after);
+    bench_usage(b->pids, b->n_pids, b->counts_children, &after);
     d1 = disk_now(b);
     run->used = proc_usage_since(&after, &before);
     run->disk.flushes = d1.flushes - d0.flushes;

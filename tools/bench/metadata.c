@@ -1,4 +1,4 @@
-/* bench metadata: its flags, its nodes with the distances between them, and its report. */
+/* bench metadata: its flags, and its nodes with the distances between them. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,52 +23,13 @@ struct metadata_flags {
     struct bench_nodes nodes;
 };
 
-static void print_latency(const char *name, const struct hist *h, int64_t n, double seconds)
+static bool check_commits(int64_t n_commits, int64_t n_added)
 {
-    (void)printf("%-7s %9.0f %8.3f %8.3f %8.3f %8.1f\n", name, (double)n / seconds,
-                 (double)hist_quantile(h, 0.5) / NS_PER_MS,
-                 (double)hist_quantile(h, 0.99) / NS_PER_MS,
-                 (double)hist_quantile(h, 0.999) / NS_PER_MS, (double)h->max / NS_PER_MS);
-}
-
-/* Returns false if some kind of operation has no figure. */
-static bool report(const struct metadata_bench *b, const struct metadata_result *r)
-{
-    static const char *const names[METADATA_OPS] = {[METADATA_COMMIT] = "commit",
-                                                    [METADATA_LIST] = "list",
-                                                    [METADATA_GET] = "get",
-                                                    [METADATA_TAIL] = "tail"};
-    struct hist *all = xcalloc(1, sizeof *all);
-    bool is_complete = true;
-    int64_t n = 0;
-
-    (void)printf("%-7s %9s %8s %8s %8s %8s\n", "op", "op/s", "p50 ms", "p99 ms", "p99.9", "max");
-    for (int op = 0; op < METADATA_OPS; op++) {
-        print_latency(names[op], &r->latency[op], r->n_ops[op], r->elapsed_s);
-        hist_merge(all, &r->latency[op]);
-        n += r->n_ops[op];
-        is_complete &= r->n_ops[op] > 0;
-    }
-    print_latency("all", all, n, r->elapsed_s);
-    free(all);
-    (void)printf("\n%" PRId64 " operations, %" PRId64 " retries, %" PRId64 " statements away from "
-                 "their leader, %" PRId64 " errors\n",
-                 n, r->n_retries, r->n_hints, r->n_errors);
-    if (b->n_pids > 0 && n > 0)
-        (void)printf("CPU of all nodes per operation: %.1f us\n",
-                     r->server_cpu_s * 1e6 / (double)n);
-    if (r->n_errors > 0)
-        (void)printf("first error: %s\n", r->first_error);
-    return is_complete;
-}
-
-static bool check_commits(const struct metadata_result *r, int64_t n_added)
-{
-    if (n_added != r->n_commits)
+    if (n_added != n_commits)
         return bench_failed("%" PRId64 " commits were acknowledged, but the journals have %" PRId64
                             " new entries",
-                            r->n_commits, n_added);
-    (void)printf("all %" PRId64 " acknowledged commits are in the journals\n", r->n_commits);
+                            n_commits, n_added);
+    (void)printf("all %" PRId64 " acknowledged commits are in the journals\n", n_commits);
     return true;
 }
 
@@ -114,21 +75,18 @@ static bool delay_messages(const struct local_cluster *lc, int64_t round_trip_ms
 static bool load_and_run(const struct metadata_bench *b, const struct metadata_flags *f,
                          const struct local_cluster *lc)
 {
-    struct metadata_result *r;
     struct mrd_conn *c = NULL;
     struct mrd_error err = {0};
-    int64_t before = 0, after = 0;
+    int64_t before = 0, after = 0, n_commits = 0;
     bool ok;
 
     if (mrd_connect(b->where, &c, &err) != MRD_OK)
         return bench_failed("%s", err.message);
     print_setting(b, f);
-    r = xcalloc(1, sizeof *r);
     ok = (f->no_load || metadata_load(b, c)) && metadata_count_journal(c, &before) &&
-         (f->round_trip_ms == 0 || delay_messages(lc, f->round_trip_ms)) && metadata_run(b, r) &&
-         report(b, r) && metadata_count_journal(c, &after) && check_commits(r, after - before) &&
-         r->n_errors == 0;
-    free(r);
+         (f->round_trip_ms == 0 || delay_messages(lc, f->round_trip_ms)) &&
+         metadata_run(b, &n_commits) && metadata_count_journal(c, &after) &&
+         check_commits(n_commits, after - before);
     mrd_close(c);
     return ok;
 }

@@ -1,9 +1,7 @@
-/* The clients of bench metadata: a thread each, in a closed loop, on one pool. */
+/* The operations of bench metadata, whose clients share one pool. */
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "tools/bench/metadata_int.h"
@@ -12,10 +10,10 @@ enum {
     LIST_ROWS = 50,
     TAIL_BACK_MAX = 10,
     FILE_BYTES_MAX = 5000000,
-    NEW_FILES_PART = 4, /* commits also create files, up to so small a part of the loaded ones */
-    CLIENT_STACK = 256 * 1024,
-    STALL_MAX_S = 30
+    NEW_FILES_PART = 4 /* commits also create files, up to so small a part of the loaded ones */
 };
+
+enum op { OP_COMMIT, OP_LIST, OP_GET, OP_TAIL, OPS };
 
 enum statement { LOCK_HEAD, MOVE_HEAD, PUT_FILE, ADD_ENTRY, LIST, GET, HEAD, ENTRIES, STATEMENTS };
 
@@ -39,34 +37,31 @@ static const char *const texts[STATEMENTS] = {
                 "WHERE ns_id = $1 AND seq > $2 ORDER BY seq LIMIT 100",
 };
 
-static const unsigned percent_of[METADATA_OPS] = {
-    [METADATA_COMMIT] = 20, [METADATA_LIST] = 40, [METADATA_GET] = 30, [METADATA_TAIL] = 10};
-
-enum phase { PHASE_WARM, PHASE_PAUSE, PHASE_MEASURE, PHASE_STOP };
+static const struct mix_op ops[OPS] = {[OP_COMMIT] = {"commit", 20},
+                                       [OP_LIST] = {"list", 40},
+                                       [OP_GET] = {"get", 30},
+                                       [OP_TAIL] = {"tail", 10}};
 
 struct crowd {
     const struct metadata_bench *b;
     struct mrd_pool *pool;
     struct mrd_pool_stmt *stmts[STATEMENTS];
     struct zipf zipf;
-    _Atomic enum phase phase;
-    _Atomic unsigned measured_ops; /* a bit for each kind that has a figure */
+    _Atomic int64_t n_commits;
+    int64_t n_warm_hints;
 };
 
+/* A client during one operation. */
 struct client {
     struct crowd *crowd;
-    pthread_t thread;
-    struct rng rng;
-    int64_t ns_id;    /* of the current operation */
-    int64_t n_tries;  /* likewise */
-    const char *flaw; /* of its result; or NULL */
-    struct mrd_error error;
-    struct metadata_result result;
+    struct mix_client *mix;
+    int64_t ns_id;
+    bool has_tried;
 };
 
 static int64_t pick(struct client *cl, int64_t n)
 {
-    return 1 + (int64_t)rng_below(&cl->rng, (uint64_t)n);
+    return 1 + (int64_t)rng_below(&cl->mix->rng, (uint64_t)n);
 }
 
 static enum mrd_status acquire(struct client *cl, enum statement route,
@@ -75,13 +70,13 @@ static enum mrd_status acquire(struct client *cl, enum statement route,
     struct crowd *cr = cl->crowd;
 
     return mrd_pool_acquire(cr->pool, cr->b->no_routing ? NULL : cr->stmts[route], values, n, out,
-                            &cl->error);
+                            &cl->mix->error);
 }
 
 static enum mrd_status release(struct client *cl, struct mrd_conn *c, enum mrd_status st)
 {
     if (st != MRD_OK)
-        cl->error = *mrd_error(c);
+        cl->mix->error = *mrd_error(c);
     mrd_pool_release(c);
     return st;
 }
@@ -98,7 +93,7 @@ static enum mrd_status run_on(struct client *cl, struct mrd_conn *c, enum statem
     ASSERT(stmt != NULL); /* or memory is short, which ends the process */
     st = mrd_stmt_query(stmt, values, n, &rows);
     if (st == MRD_OK && mrd_affected(rows) < n_rows) {
-        cl->flaw = "a loaded row is missing";
+        cl->mix->flaw = "a loaded row is missing";
         st = MRD_ERROR;
     }
     if (st == MRD_OK && out_first != NULL && mrd_next(rows) == MRD_OK)
@@ -134,7 +129,8 @@ static enum mrd_status write_file(struct mrd_conn *c, void *arg)
                                  mrd_null()};
     enum mrd_status st = run_on(cl, c, LOCK_HEAD, values, 1, 1, &seq);
 
-    cl->n_tries++;
+    cl->mix->n_retries += cl->has_tried;
+    cl->has_tried = true;
     (void)snprintf(name, sizeof name, "document-committed-%" PRId64 ".dat", file);
     values[1] = mrd_int64(seq);
     values[6] = mrd_text(name);
@@ -153,7 +149,7 @@ static enum mrd_status commit_file(struct client *cl)
 
     if (st == MRD_OK)
         st = release(cl, c, mrd_transaction(c, NULL, write_file, cl));
-    cl->result.n_commits += st == MRD_OK;
+    cl->crowd->n_commits += st == MRD_OK;
     return st;
 }
 
@@ -165,133 +161,60 @@ static enum mrd_status tail_journal(struct client *cl)
     return st == MRD_OK ? read_rows(cl, ENTRIES, head - back, back, NULL) : st;
 }
 
-static enum mrd_status run_op(struct client *cl, enum metadata_op op)
+static enum mrd_status operate(void *arg, struct mix_client *client, unsigned op)
 {
-    int64_t n_files = cl->crowd->b->n_files, n_listed = n_files / METADATA_DIRECTORIES;
+    struct crowd *cr = arg;
+    struct client cl = {.crowd = cr, .mix = client};
+    int64_t n_files = cr->b->n_files, n_listed = n_files / METADATA_DIRECTORIES;
 
-    if (op == METADATA_COMMIT)
-        return commit_file(cl);
-    cl->n_tries++;
-    if (op == METADATA_LIST)
-        return read_rows(cl, LIST, pick(cl, METADATA_DIRECTORIES),
+    cl.ns_id = cr->b->users == BENCH_ZIPFIAN ? zipf_next(&cr->zipf, &client->rng)
+                                             : pick(&cl, cr->b->n_namespaces);
+    if (op == OP_COMMIT)
+        return commit_file(&cl);
+    if (op == OP_LIST)
+        return read_rows(&cl, LIST, pick(&cl, METADATA_DIRECTORIES),
                          n_listed < LIST_ROWS ? n_listed : LIST_ROWS, NULL);
-    if (op == METADATA_GET)
-        return read_rows(cl, GET, METADATA_DIRECTORIES + pick(cl, n_files), 1, NULL);
-    return tail_journal(cl);
+    if (op == OP_GET)
+        return read_rows(&cl, GET, METADATA_DIRECTORIES + pick(&cl, n_files), 1, NULL);
+    return tail_journal(&cl);
 }
 
-static enum metadata_op pick_op(struct client *cl)
+static void note_warm_hints(void *arg)
 {
-    uint64_t percent = rng_below(&cl->rng, 100);
-    enum metadata_op op = METADATA_COMMIT;
+    struct crowd *cr = arg;
 
-    for (; percent >= percent_of[op]; op++)
-        percent -= percent_of[op];
-    return op;
+    cr->n_warm_hints = mrd_pool_stat(cr->pool, MRD_POOL_HINTS);
 }
 
-/* Retries count toward the operation's time. It is measured if it ends within the measurement. */
-static void operate(struct client *cl)
-{
-    struct crowd *cr = cl->crowd;
-    struct metadata_result *r = &cl->result;
-    enum metadata_op op = pick_op(cl);
-    int64_t start = mono_now();
-    enum mrd_status st;
-
-    cl->ns_id = cr->b->users == BENCH_ZIPFIAN ? zipf_next(&cr->zipf, &cl->rng)
-                                              : pick(cl, cr->b->n_namespaces);
-    cl->n_tries = 0;
-    cl->flaw = NULL;
-    while ((st = run_op(cl, op)) == MRD_RETRY && cr->phase != PHASE_STOP)
-        ;
-    if (st != MRD_OK && st != MRD_RETRY && r->n_errors++ == 0)
-        (void)snprintf(r->first_error, sizeof r->first_error, "%s",
-                       cl->flaw != NULL ? cl->flaw : cl->error.message);
-    if (st != MRD_OK || cr->phase != PHASE_MEASURE)
-        return;
-    if (r->n_ops[op]++ == 0)
-        cr->measured_ops |= 1U << op;
-    r->n_retries += cl->n_tries - 1;
-    hist_add(&r->latency[op], mono_now() - start);
-}
-
-static void *client_main(void *arg)
-{
-    struct client *cl = arg;
-
-    while (cl->crowd->phase != PHASE_STOP) {
-        if (cl->crowd->phase == PHASE_PAUSE) /* the servers' usage is being read */
-            mono_sleep_until(mono_now() + NS_PER_MS);
-        else
-            operate(cl);
-    }
-    return NULL;
-}
-
-static void measure(struct crowd *cr, struct metadata_result *out)
+static bool run_and_report(struct crowd *cr)
 {
     const struct metadata_bench *b = cr->b;
-    struct proc_usage before, after;
-    int64_t start, n_hints;
+    const struct mix m = {.ops = ops,
+                          .n_ops = OPS,
+                          .n_clients = b->n_clients,
+                          .run_ns = b->run_ns,
+                          .warmup_ns = b->warmup_ns,
+                          .pids = b->pids,
+                          .n_pids = b->n_pids,
+                          .operate = operate,
+                          .on_measuring = note_warm_hints,
+                          .arg = cr};
+    struct mix_result *r = xcalloc(1, sizeof *r);
+    bool ok = mix_run(&m, r);
 
-    mono_sleep_until(mono_now() + b->warmup_ns);
-    cr->phase = PHASE_PAUSE;
-    n_hints = mrd_pool_stat(cr->pool, MRD_POOL_HINTS);
-    proc_usage_of(b->pids, b->n_pids, &before);
-    start = mono_now();
-    cr->phase = PHASE_MEASURE;
-    mono_sleep_until(start + b->run_ns);
-    while (cr->measured_ops != (1U << METADATA_OPS) - 1 &&
-           mono_now() < start + b->run_ns + STALL_MAX_S * (int64_t)NS_PER_S)
-        mono_sleep_until(mono_now() + NS_PER_MS);
-    cr->phase = PHASE_STOP;
-    out->elapsed_s = (double)(mono_now() - start) / NS_PER_S;
-    proc_usage_of(b->pids, b->n_pids, &after);
-    out->server_cpu_s = after.cpu_s - before.cpu_s;
-    out->n_hints = mrd_pool_stat(cr->pool, MRD_POOL_HINTS) - n_hints;
+    if (ok) {
+        ok = mix_print_latencies(&m, r) && r->n_errors == 0;
+        (void)printf("\n%" PRId64 " operations, %" PRId64 " retries, %" PRId64 " statements away "
+                     "from their leader, %" PRId64 " errors\n",
+                     r->n_measured, r->n_retries,
+                     mrd_pool_stat(cr->pool, MRD_POOL_HINTS) - cr->n_warm_hints, r->n_errors);
+        mix_print_costs(&m, r);
+    }
+    free(r);
+    return ok;
 }
 
-static void add_result(struct metadata_result *sum, const struct metadata_result *r)
-{
-    for (int op = 0; op < METADATA_OPS; op++) {
-        hist_merge(&sum->latency[op], &r->latency[op]);
-        sum->n_ops[op] += r->n_ops[op];
-    }
-    if (sum->n_errors == 0)
-        memcpy(sum->first_error, r->first_error, sizeof sum->first_error);
-    sum->n_retries += r->n_retries;
-    sum->n_commits += r->n_commits;
-    sum->n_errors += r->n_errors;
-}
-
-static bool run_clients(struct crowd *cr, struct metadata_result *out)
-{
-    struct client *clients = xcalloc((size_t)cr->b->n_clients, sizeof *clients);
-    pthread_attr_t attr;
-    int64_t n = 0;
-
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, CLIENT_STACK);
-    for (; n < cr->b->n_clients; n++) {
-        clients[n].crowd = cr;
-        rng_seed(&clients[n].rng, 1000 + (uint64_t)n);
-        if (pthread_create(&clients[n].thread, &attr, client_main, &clients[n]) != 0)
-            break;
-    }
-    pthread_attr_destroy(&attr);
-    if (n == cr->b->n_clients)
-        measure(cr, out);
-    cr->phase = PHASE_STOP;
-    for (int64_t i = 0; i < n; i++) {
-        (void)pthread_join(clients[i].thread, NULL); /* joinable, and joined once */
-        add_result(out, &clients[i].result);
-    }
-    free(clients);
-    return n == cr->b->n_clients || bench_failed("could not start a thread for each client");
-}
-
-bool metadata_run(const struct metadata_bench *b, struct metadata_result *out)
+bool metadata_run(const struct metadata_bench *b, int64_t *out_n_commits)
 {
     struct crowd cr = {.b = b, .pool = bench_open_pool(b->where, (int)b->n_clients)};
     struct mrd_error err;
@@ -301,7 +224,8 @@ bool metadata_run(const struct metadata_bench *b, struct metadata_result *out)
     for (int i = 0; ok && i < STATEMENTS; i++)
         ok = mrd_pool_prepare(cr.pool, texts[i], &cr.stmts[i], &err) == MRD_OK ||
              bench_failed("%s", err.message);
-    ok = ok && run_clients(&cr, out);
+    ok = ok && run_and_report(&cr);
+    *out_n_commits = cr.n_commits;
     mrd_pool_close(cr.pool);
     return ok;
 }

@@ -1,14 +1,11 @@
 /*
- * metadata_int.h - the parts of `bench metadata`: metadata.c (flags, nodes, report),
+ * metadata_int.h - the parts of `bench metadata`: metadata.c (flags and nodes),
  * metadata_load.c (the tables) and metadata_clients.c (the operations).
  */
 #ifndef MRD_TOOLS_BENCH_METADATA_INT_H
 #define MRD_TOOLS_BENCH_METADATA_INT_H
 
-#include "meridian.h"
-#include "tools/bench/bench_int.h"
-
-enum metadata_op { METADATA_COMMIT, METADATA_LIST, METADATA_GET, METADATA_TAIL, METADATA_OPS };
+#include "tools/bench/mix.h"
 
 /* The first files of a namespace are its directories. File f is in directory 1 + f % that. */
 enum { METADATA_DIRECTORIES = 4, METADATA_JOURNAL_ROWS = 20 };
@@ -24,21 +21,11 @@ struct metadata_bench {
     size_t n_pids;
 };
 
-struct metadata_result {
-    struct hist latency[METADATA_OPS]; /* of the operations that were measured */
-    int64_t n_ops[METADATA_OPS];       /* likewise */
-    int64_t n_retries;                 /* likewise */
-    int64_t n_commits, n_errors;       /* of the whole run, with its warm-up */
-    char first_error[512];
-    double elapsed_s, server_cpu_s;
-    int64_t n_hints;
-};
-
 /* Each of these returns false after it has printed why. */
 bool metadata_load(const struct metadata_bench *b, struct mrd_conn *c);
 /* Counts the entries of all journals. Fails if one disagrees with its namespace's position. */
 bool metadata_count_journal(struct mrd_conn *c, int64_t *out);
-/* `out` must be zeroed. */
-bool metadata_run(const struct metadata_bench *b, struct metadata_result *out);
+/* Runs the clients and prints their figures. *out_n_commits includes those of the warm-up. */
+bool metadata_run(const struct metadata_bench *b, int64_t *out_n_commits);
 
 #endif

@@ -1,12 +1,11 @@
 /* The tables of bench metadata, and their tablets. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "tools/bench/metadata_int.h"
 
-enum { LOAD_ROWS = 5000, RETRY_S = 60, RETRY_PAUSE_MS = 100 };
+enum { LOAD_ROWS = 5000 };
 
 static const char *const schema[] = {
     "DROP TABLE IF EXISTS meta_journal, meta_files, meta_namespaces",
@@ -21,47 +20,26 @@ static const char *const schema[] = {
     "PRIMARY KEY (ns_id, seq)) INTERLEAVE IN PARENT meta_namespaces",
 };
 
-static bool failed(struct mrd_conn *c)
-{
-    return bench_failed("%s: %s", mrd_error(c)->sqlstate, mrd_error(c)->message);
-}
-
-static bool run(struct mrd_conn *c, const char *format, ...) MRD_PRINTF(2, 3);
-
-static bool run(struct mrd_conn *c, const char *format, ...)
-{
-    int64_t until = mono_now() + RETRY_S * (int64_t)NS_PER_S;
-    enum mrd_status st;
-    char sql[1024];
-    va_list ap;
-
-    va_start(ap, format);
-    (void)vsnprintf(sql, sizeof sql, format, ap); /* the statements of this file are shorter */
-    va_end(ap);
-    while ((st = mrd_run(c, sql, NULL)) == MRD_RETRY && mono_now() < until)
-        mono_sleep_until(mono_now() + RETRY_PAUSE_MS * (int64_t)NS_PER_MS);
-    return st == MRD_OK || failed(c);
-}
-
 static bool load_namespaces(const struct metadata_bench *b, struct mrd_conn *c, int64_t first,
                             int64_t last)
 {
     char each[64];
 
     (void)snprintf(each, sizeof each, "generate_series(%" PRId64 ", %" PRId64 ") ns", first, last);
-    return run(c, "INSERT INTO meta_namespaces SELECT ns, ns, %d, 0 FROM %s", METADATA_JOURNAL_ROWS,
-               each) &&
-           run(c,
+    return bench_sql(c, "INSERT INTO meta_namespaces SELECT ns, ns, %d, 0 FROM %s",
+                     METADATA_JOURNAL_ROWS, each) &&
+           bench_sql(
+               c,
                "INSERT INTO meta_files SELECT ns, f, CASE WHEN f <= %d THEN 0 ELSE 1 + f %% %d "
                "END, "
                "'document-' || substr(md5(f::text), 1, 11) || '.dat', 4096 * f, 1, 0, 0 "
                "FROM %s, generate_series(1, %" PRId64 ") f",
                METADATA_DIRECTORIES, METADATA_DIRECTORIES, each,
                METADATA_DIRECTORIES + b->n_files) &&
-           run(c,
-               "INSERT INTO meta_journal SELECT ns, seq, %d + seq, 1, 1, 4096 * seq, 0 "
-               "FROM %s, generate_series(1, %d) seq",
-               METADATA_DIRECTORIES, each, METADATA_JOURNAL_ROWS);
+           bench_sql(c,
+                     "INSERT INTO meta_journal SELECT ns, seq, %d + seq, 1, 1, 4096 * seq, 0 "
+                     "FROM %s, generate_series(1, %d) seq",
+                     METADATA_DIRECTORIES, each, METADATA_JOURNAL_ROWS);
 }
 
 static bool split(const struct metadata_bench *b, struct mrd_conn *c)
@@ -71,8 +49,9 @@ static bool split(const struct metadata_bench *b, struct mrd_conn *c)
     for (int64_t i = b->n_tablets - 1; ok && i >= 0; i--) {
         int64_t first = 1 + i * b->n_namespaces / b->n_tablets;
 
-        ok = run(c, "ALTER INDEX meta_files_by_parent SPLIT AT VALUES (%" PRId64 ")", first) &&
-             run(c, "ALTER TABLE meta_namespaces SPLIT AT VALUES (%" PRId64 ")", first);
+        ok =
+            bench_sql(c, "ALTER INDEX meta_files_by_parent SPLIT AT VALUES (%" PRId64 ")", first) &&
+            bench_sql(c, "ALTER TABLE meta_namespaces SPLIT AT VALUES (%" PRId64 ")", first);
     }
     return ok;
 }
@@ -90,13 +69,13 @@ static bool place_leaders(struct mrd_conn *c)
         "      WHERE start_key ~ '^meta_(namespaces|files@meta_files_by_parent)[(]') t";
     struct buf statements = {0};
     struct mrd_rows *rows = NULL;
-    bool ok = mrd_query(c, sql, &rows) == MRD_OK || failed(c);
+    bool ok = mrd_query(c, sql, &rows) == MRD_OK || bench_sql_failed(c);
 
     while (ok && mrd_next(rows) == MRD_OK)
         buf_put(&statements, mrd_get_text(rows, 0), strlen(mrd_get_text(rows, 0)) + 1);
     mrd_rows_close(rows);
     for (size_t at = 0; ok && at < statements.len; at += strlen((char *)statements.ptr + at) + 1)
-        ok = run(c, "%s", (char *)statements.ptr + at);
+        ok = bench_sql(c, "%s", (char *)statements.ptr + at);
     buf_fini(&statements);
     return ok;
 }
@@ -107,11 +86,11 @@ bool metadata_load(const struct metadata_bench *b, struct mrd_conn *c)
     bool ok = true;
 
     for (size_t i = 0; ok && i < sizeof schema / sizeof schema[0]; i++)
-        ok = run(c, "%s", schema[i]);
+        ok = bench_sql(c, "%s", schema[i]);
     for (int64_t first = 1; ok && first <= b->n_namespaces; first += batch)
         ok = load_namespaces(b, c, first,
                              first + batch > b->n_namespaces ? b->n_namespaces : first + batch - 1);
-    return ok && run(c, "ANALYZE meta_namespaces, meta_files, meta_journal") &&
+    return ok && bench_sql(c, "ANALYZE meta_namespaces, meta_files, meta_journal") &&
            (b->n_tablets == 1 || (split(b, c) && place_leaders(c)));
 }
 
@@ -125,7 +104,7 @@ bool metadata_count_journal(struct mrd_conn *c, int64_t *out)
     int64_t n_wrong;
 
     if (mrd_query(c, sql, &rows) != MRD_OK)
-        return failed(c);
+        return bench_sql_failed(c);
     (void)mrd_next(rows); /* an aggregate has one row */
     *out = mrd_get_int64(rows, 0);
     n_wrong = mrd_get_int64(rows, 1);
