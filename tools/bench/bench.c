@@ -16,6 +16,7 @@ static const struct {
 } benches[] = {
     {"kv", "Measure throughput, latency and CPU of upserts and reads by key.", bench_kv},
     {"metadata", "Measure the operations of a file-metadata service.", bench_metadata},
+    {"tpcc", "Measure a workload derived from TPC-C, also on PostgreSQL.", bench_tpcc},
     {"failover", "Measure how long writes pause when the leader is killed.", bench_failover},
     {"groups", "Measure the cost of idle Paxos groups.", bench_groups},
     {"tablets", "Measure the cost of transactions that span several tablets.", bench_tablets},

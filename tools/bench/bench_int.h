@@ -20,6 +20,7 @@ enum { BENCH_USAGE = 64 };
 /* Each returns an exit code; argv[0] is its name. */
 int bench_kv(int argc, char **argv);
 int bench_metadata(int argc, char **argv);
+int bench_tpcc(int argc, char **argv);
 int bench_failover(int argc, char **argv);
 int bench_groups(int argc, char **argv);
 int bench_tablets(int argc, char **argv);
