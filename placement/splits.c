@@ -58,13 +58,21 @@ static bool is_stopping(const struct splits *s)
     return __atomic_load_n(&s->stop, __ATOMIC_RELAXED);
 }
 
+/* A family is cut only once its tablet begins with it, or within it. */
+static struct bytes split_key(const struct splits *s, const struct txn_cut *c)
+{
+    struct bytes family = s->o.family_of != NULL ? s->o.family_of(s->o.family_arg, c->at) : c->at;
+
+    return bytes_cmp(family, c->start) > 0 ? family : c->at;
+}
+
 /* False: it has to be tried again. */
 static bool cut(struct splits *s, const struct txn_cut *c)
 {
     struct txn_patience how = {.cancel = &s->stop};
     struct err err;
 
-    if (txn_split(s->o.space, c->at, false, &how, &err) != ST_OK) {
+    if (txn_split(s->o.space, split_key(s, c), false, &how, &err) != ST_OK) {
         metric_add(s->m_late, 1);
         log_event(s->o.log, LOG_DEBUG, "tablet.split_put_off", "group=%llu why=\"%s\"",
                   (unsigned long long)c->group, err.msg);

@@ -34,6 +34,9 @@ struct splits_options {
     struct txn_limits limits;
     size_t tablets_max;     /* 0: SPLITS_TABLETS_MAX */
     int64_t merge_after_ns; /* 0: none is joined */
+    /* Returns the prefix that the key shares with the rows that should stay with it. May be NULL. */
+    struct bytes (*family_of)(void *arg, struct bytes key);
+    void *family_arg;
 };
 struct splits *splits_new(const struct splits_options *opts);
 int64_t splits_round(struct splits *s); /* blocks; returns how long to pause until the next */

@@ -272,16 +272,24 @@ bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_s
     return key_prefix_end(out_end);
 }
 
-bool row_inner(const struct table *t, struct bytes key, struct key_level *out)
+struct bytes row_enclosing_key(const struct table *t, struct bytes key)
 {
     struct rd r = rd_of(key);
     struct arena mem;
-    bool own;
 
     arena_init(&mem, 0);
-    own = get_own(&r, t, NULL, NULL, &mem) && rd_left(&r) > 0;
+    if (get_own(&r, t, NULL, NULL, &mem))
+        key.len -= rd_left(&r);
     arena_fini(&mem);
-    if (!own)
+    return key;
+}
+
+bool row_inner(const struct table *t, struct bytes key, struct key_level *out)
+{
+    const size_t own = row_enclosing_key(t, key).len;
+    struct rd r = rd_of(bytes_of(key.ptr + own, key.len - own));
+
+    if (own == key.len)
         return false;
     out->table = (uint32_t)key_get_id(&r);
     out->index = (uint32_t)key_get_id(&r);

@@ -47,6 +47,8 @@ bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_s
                       struct buf *out_end);
 void row_leave_out_others(struct txn_scan_options *o, const struct table *t,
                           const struct index *ix);
+/* Returns the key of the row of `t` in which the key lies, or else the key itself. */
+struct bytes row_enclosing_key(const struct table *t, struct bytes key);
 /* True for keys that lie in a row of `t`, whatever lies between them; *out: in it, whose rows they belong to or lie in (not n_parts). */
 bool row_inner(const struct table *t, struct bytes key, struct key_level *out);
 /* What stands behind part i of a key and is no part. Where a key is cut there, nothing is left of it. */

@@ -6,6 +6,8 @@
 #include "base/clock.h"
 #include "base/cpu_load.h"
 #include "base/fault.h"
+#include "base/keycodec.h"
+#include "sql/catalog/row.h"
 #include "sql/catalog/wanted.h"
 #include "sql/changes/slots.h"
 #include "sql/changes/watch/watch_hub.h"
@@ -99,6 +101,22 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     }
     *out = db;
     return ST_OK;
+}
+
+struct bytes sql_database_family_of(struct sql_database *db, struct bytes key)
+{
+    struct catalog *c = catalog_cache_last(db->cache);
+    struct rd ids = rd_of(key);
+    const bool is_user_key = key_get_id(&ids) == CATALOG_USER_DATABASE;
+    const uint64_t id = key_get_id(&ids);
+    const struct table *t = c != NULL && is_user_key && !ids.bad && id <= UINT32_MAX
+                                ? catalog_table_by_id(c, (uint32_t)id)
+                                : NULL;
+
+    if (t != NULL && t->has_inner)
+        key = row_enclosing_key(t, key);
+    catalog_unref(c);
+    return key;
 }
 
 struct wanted_source sql_database_wanted(struct sql_database *db)

@@ -35,6 +35,9 @@ void sql_database_release_sequences(struct sql_database *db);
  * sql_database_stop_watches() is called from any thread. */
 int64_t sql_database_watch_round(struct sql_database *db);
 void sql_database_stop_watches(struct sql_database *db);
+/* Returns the key of the outermost row in which the key is interleaved, or else the key itself. It
+ * goes by the last catalog that this node has seen. Any thread. */
+struct bytes sql_database_family_of(struct sql_database *db, struct bytes key);
 /* The placement policies in force (sql/catalog/wanted.h). Valid until the database is closed. */
 struct wanted_source sql_database_wanted(struct sql_database *db);
 /* Valid until the database is closed. NULL without sql_database_options.restore. */

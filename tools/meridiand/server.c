@@ -346,6 +346,11 @@ static size_t ask_for_leaders(void *arg, const node_id *nodes, size_t n,
     return node_info_leaders(sv->nodes, nodes, n, out);
 }
 
+static struct bytes family_of(void *server, struct bytes key)
+{
+    return sql_database_family_of(((struct server *)server)->db, key);
+}
+
 static void open_keepers(struct server *sv, const struct options *o, struct logger *log)
 {
     struct splits_options splits = {
@@ -354,7 +359,9 @@ static void open_keepers(struct server *sv, const struct options *o, struct logg
         .metrics = sv->metrics,
         .limits = {.bytes = (uint64_t)o->split_bytes, .keys_per_s = (uint64_t)o->split_load},
         .tablets_max = (size_t)o->max_tablets,
-        .merge_after_ns = o->merge_after_ns};
+        .merge_after_ns = o->merge_after_ns,
+        .family_of = family_of,
+        .family_arg = sv};
     struct leaders_options leaders = {.store = sv->store,
                                       .ask_others = ask_for_leaders,
                                       .ask_arg = sv,

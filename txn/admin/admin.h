@@ -52,7 +52,8 @@ struct txn_limits {
 struct txn_cut {
     uint64_t group;
     enum txn_excess why;
-    struct bytes at; /* for txn_split */
+    struct bytes at;    /* for txn_split */
+    struct bytes start; /* of the tablet */
 };
 /* The next tablet behind group `after` (0: the first) that is above a limit, and would be shared by
  * a cut. False: there is none. */

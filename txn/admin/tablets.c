@@ -468,8 +468,10 @@ bool txn_next_cut(struct txn_space *s, const struct txn_limits *limits, uint64_t
         group_scan_begin(&s->cut_scan, s->o.store, GROUP_SCAN_IDLE);
     while (!found && (g = group_scan_next(&s->cut_scan)) != NULL)
         found = find_cut(g, limits, buf_bytes(&least), mem, out);
-    if (found) /* the split may be put off */
+    if (found) { /* the split may be put off */
         group_mark(g);
+        out->start = arena_copy(mem, tablet_range(group_tablet(g))->start);
+    }
     buf_fini(&least);
     return found;
 }
