@@ -46,10 +46,13 @@ class Sizes:
     sysbench_rows: int = 50_000
     large_rows: tuple[int, int] = (500_000, 2_500_000)
     large_seconds: int = 4
+    tpcc_shrink: int = 1
+    tpcc_seconds: int = 8
 
 
 QUICK = Sizes(rounds=1, seconds=1, clients=4, keys=500, namespaces=10, tpcb_scale=1,
-              sysbench_rows=500, large_rows=(2000, 4000), large_seconds=1)
+              sysbench_rows=500, large_rows=(2000, 4000), large_seconds=1, tpcc_shrink=100,
+              tpcc_seconds=1)
 
 # A run returns how many operations succeeded, and how many that was per second.
 Run = Callable[[], tuple[int, float]]
@@ -242,8 +245,41 @@ def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
     print_table("Large tables", [head, *body.values()])
 
 
+def run_tpcc(meridiand: Path, system: SqlSystem, sizes: Sizes, level: str,
+             *flags: str) -> tuple[float, float]:
+    """Returns the new orders a minute, and the CPU for each transaction in microseconds."""
+    text = output_of(meridiand.parents[1] / "meridian/meridian", "bench", "tpcc", "--warmup=1",
+                     f"--where={system.url()}", f"--shrink={sizes.tpcc_shrink}", *flags,
+                     f"--isolation={level}", f"--seconds={sizes.tpcc_seconds}",
+                     "--pids=" + ",".join(str(process.pid) for process in system.processes))
+    orders = float(re.findall(r"(\d+) new orders a minute", text)[0])
+    cpu_us = number_after("per operation:", text)
+    print(f"TPC-C, {level}: {system.name} {orders:,.0f} orders a minute, {cpu_us:.0f} µs of CPU "
+          "for a transaction", file=sys.stderr)
+    return orders, cpu_us
+
+
+def compare_tpcc(meridiand: Path, sizes: Sizes) -> None:
+    levels = {"READ COMMITTED": "read-committed", "SERIALIZABLE": "serializable"}
+    runs = collections.defaultdict(list)
+    with Meridian(meridiand) as own, Postgres() as peer:
+        for turn, name in enumerate(list(levels) * sizes.rounds):
+            for system in own, peer:
+                flags = ["--no-load"] if turn > 0 else []
+                runs[name, system].append(run_tpcc(meridiand, system, sizes, levels[name], *flags))
+    rows = [["Level", "Orders a minute", "PostgreSQL", "CPU per transaction", "PostgreSQL"]]
+    for name in levels:
+        (orders, cpu), (peer_orders, peer_cpu) = (
+            map(statistics.median, zip(*runs[name, system], strict=True)) for system in (own, peer))
+        rows.append([name, marked(f"{orders:,.0f}", is_loss=orders < peer_orders),
+                     f"{peer_orders:,.0f}", marked(f"{cpu:,.0f} µs", is_loss=cpu > peer_cpu),
+                     f"{peer_cpu:,.0f} µs"])
+    print_table("Order entry", rows)
+
+
 def main() -> None:
-    tables = {"one-tablet": compare_one_tablet, "large-tables": compare_large_tables}
+    tables = {"one-tablet": compare_one_tablet, "large-tables": compare_large_tables,
+              "order-entry": compare_tpcc}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", nargs="?", type=Path, default=ROOT / "build/release",
                         help="a build directory (default: build/release)")
