@@ -14,6 +14,7 @@
 #include "sql/exec/exec_rules.h"
 #include "sql/exec/exec_update_errors.h"
 #include "txn/core/conflict.h"
+#include "txn/gateway/row_locks.h"
 
 /* How often one transaction may give a row another key, as far as those are followed who waited for it: it may have gone in a circle and away. */
 enum { MOVES_AT_ONCE = 8 };
@@ -238,18 +239,26 @@ enum status lock_note(struct node *n, struct bytes key, struct err *err)
     return kept == NULL ? ST_OK : freed_note(kept, n->run->o.txn, key, err);
 }
 
-/* FOR UPDATE locks the keys of its rows when the statement ends. If this read takes that lock
- * too, the later request does not leave the gateway (T49). */
+/* FOR UPDATE locks the keys of its rows when the statement ends, but that of a single row at once,
+ * which saves a request. */
+static bool locks_key_with_row(const struct node *n)
+{
+    const struct plan *p = n->plan;
+
+    return p->scan.rte->lock_keys && !p->scan.rte->deleted && p->scan.point &&
+           n->scan.spans.n == 1 && p->scan.index->primary && p->n_filter == 0 &&
+           p->scan.lock == TXN_LOCK_EXCLUSIVE && n->run->o.in_block &&
+           txn_has_lock_terms(n->run->o.txn);
+}
+
 enum status lock_get_point(struct node *n, struct bytes key, enum txn_lock lock,
                            struct bytes *out_value, struct err *err)
 {
-    const struct plan *p = n->plan;
     struct mvcc_item item = {.key = key};
     size_t got;
     enum status st;
 
-    if (!p->scan.rte->lock_keys || p->scan.rte->deleted || lock != TXN_LOCK_EXCLUSIVE ||
-        !n->run->o.in_block || !p->scan.index->primary || p->n_filter > 0)
+    if (lock != TXN_LOCK_EXCLUSIVE || !locks_key_with_row(n))
         return txn_get(n->run->o.txn, key, lock, n->row_mem, out_value, &n->scan.point_ts, err);
     st = txn_get_many(n->run->o.txn, &item, 1, TXN_LOCK_ROW_AND_KEY, n->row_mem, &got, err);
     *out_value = item.value;
@@ -355,7 +364,9 @@ static enum status next_with_lock(struct node *n, struct err *err)
     if (locks_one_by_one(n->run, r))
         return n->plan->scan.late ? scan_read(n, err) : scan_next_locked(n, err);
     st = scan_read(n, err);
-    return st == ST_OK && r->lock_keys && !r->deleted ? lock_note(n, n->scan.row_key, err) : st;
+    return st == ST_OK && r->lock_keys && !r->deleted && !locks_key_with_row(n)
+               ? lock_note(n, n->scan.row_key, err)
+               : st;
 }
 
 enum status scan_next_locking(struct node *n, struct err *err)

@@ -268,6 +268,23 @@ out:
     return st;
 }
 
+/* Like a GET, it takes the value that comes with the lock, and does not wait until that is applied
+ * (T11, T14). */
+static enum status lock_one_row(struct leader *l, struct request *rq, struct answer *a,
+                                struct leader_wait *w, struct err *err)
+{
+    enum status st;
+
+    if (!range_holds(leader_range(l), rq->items[0].key))
+        return leader_moved(l, w, err);
+    st = lock_seen(l, rq, &rq->items[0], a, w, &a->seen, err);
+    if (w->parked || (st != ST_OK && st != ST_NOTFOUND))
+        return st;
+    rq->items[0].found = st == ST_OK;
+    a->n_got = 1;
+    return ST_OK;
+}
+
 static enum status run_gets(struct leader *l, struct request *rq, struct answer *a,
                             struct leader_wait *w, struct err *err)
 {
@@ -282,6 +299,8 @@ static enum status run_gets(struct leader *l, struct request *rq, struct answer 
                               err);
     if (rq->mode == REQUEST_KEY_SHARED)
         return share_keys(l, rq, a, w, err);
+    if (rq->mode == REQUEST_ROW_AND_KEY && rq->n_items == 1 && !rq->ref.weak)
+        return lock_one_row(l, rq, a, w, err);
     if ((rq->ref.terms.promises & LOCK_UNWRITTEN) != 0) {
         a->n_got = rq->n_items;
         return leader_leave_unwritten(l, &rq->ref, rq->items, &a->n_got, w, err);

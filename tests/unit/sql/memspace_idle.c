@@ -70,6 +70,11 @@ enum status txn_amend(struct txn *t, struct key_span span, txn_amend_fn *fn, voi
 }
 
 /* A memspace keeps every lock, as a cluster below version 3 does. */
+bool txn_has_lock_terms(const struct txn *t)
+{
+    return true;
+}
+
 bool txn_can_await(const struct txn *t)
 {
     return false;
