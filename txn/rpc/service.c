@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/admission.h"
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
@@ -65,32 +66,26 @@ static void served_unref(struct served *x)
     free(x);
 }
 
+static struct service_shard *shard_of(struct service *v, node_id gateway)
+{
+    return &v->shards[gateway % SERVICE_SHARDS];
+}
+
 static void unlist(struct served *x)
 {
-    struct service *v = x->v;
+    struct service_shard *h = shard_of(x->v, x->from);
 
-    pthread_mutex_lock(&v->mu);
+    pthread_mutex_lock(&h->mu);
     if (x->prev != NULL)
         x->prev->next = x->next;
     else
-        v->head = x->next;
+        h->head = x->next;
     if (x->next != NULL)
         x->next->prev = x->prev;
-    v->n--;
-    if (v->head == NULL)
-        pthread_cond_broadcast(&v->empty);
-    pthread_mutex_unlock(&v->mu);
-}
-
-/* Reads a flag that the mutex guards. */
-static bool is_set(struct service *v, const bool *flag)
-{
-    bool set;
-
-    pthread_mutex_lock(&v->mu);
-    set = *flag;
-    pthread_mutex_unlock(&v->mu);
-    return set;
+    x->v->n--;
+    if (h->head == NULL)
+        pthread_cond_broadcast(&h->empty);
+    pthread_mutex_unlock(&h->mu);
 }
 
 static void answer(struct served *x, enum wire_what what, enum status st, const struct err *err)
@@ -118,7 +113,7 @@ static void on_committed(void *arg, enum status st, tstamp s, const struct err *
     struct served *x = arg;
 
     x->a.ts = s;
-    if (!is_set(x->v, &x->v->gone))
+    if (!x->v->gone)
         answer(x, WIRE_ENDED, st, err);
     served_unref(x);
 }
@@ -193,8 +188,7 @@ static bool may_wait(struct served *x)
 {
     int64_t until = atomic_load(&x->wait_until), left = until - space_mono(x->v->s);
 
-    if (is_set(x->v, &x->v->stopping) || left <= 0 ||
-        (x->batch != NULL && batch_reply_is_urgent(x->batch)))
+    if (x->v->stopping || left <= 0 || (x->batch != NULL && batch_reply_is_urgent(x->batch)))
         return false;
     if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS * 19 / 10) /* a timeout has shortened the wait */
         space_alarm(x->v->s, until);
@@ -257,14 +251,16 @@ static bool answer_elsewhere(struct served *x)
 /* Another process runs at its gateway now: nobody would end what it locks. */
 static bool is_orphan(struct served *x)
 {
-    struct service *v = x->v;
+    struct service_shard *h = shard_of(x->v, x->from);
     bool orphan = false;
 
-    pthread_mutex_lock(&v->mu);
-    for (size_t i = 0; i < v->n_gateways; i++)
-        orphan |= v->gateways[i].node == x->from && v->gateways[i].incarnation > x->incarnation;
-    pthread_mutex_unlock(&v->mu);
-    return orphan && request_locks(x->rq.kind);
+    if (!request_locks(x->rq.kind))
+        return false;
+    pthread_mutex_lock(&h->mu);
+    for (size_t i = 0; i < h->n_gateways; i++)
+        orphan |= h->gateways[i].node == x->from && h->gateways[i].incarnation > x->incarnation;
+    pthread_mutex_unlock(&h->mu);
+    return orphan;
 }
 
 /* The leader has parked the request. Returns true if it has been answered instead. */
@@ -339,18 +335,6 @@ static bool run_request(struct served *x)
     return park(x);
 }
 
-/* Readers of change streams leave half of the node's requests to transactions: beyond that, they
- * are answered without waiting. */
-static bool may_park_reader(struct service *v)
-{
-    bool may;
-
-    pthread_mutex_lock(&v->mu);
-    may = v->n < SERVICE_REQUESTS_MAX / 2;
-    pthread_mutex_unlock(&v->mu);
-    return may;
-}
-
 static void serve_routes(struct served *x)
 {
     struct buf reply = {0};
@@ -387,7 +371,9 @@ static bool begin_call(struct served *x)
         answer(x, WIRE_WAITS, ST_OK, NULL);
         return false;
     }
-    if (x->rq.kind == REQUEST_CHANGES && !may_park_reader(x->v))
+    /* Readers of change streams leave half of the node's requests to transactions: beyond that,
+     * they are answered without waiting. */
+    if (x->rq.kind == REQUEST_CHANGES && x->v->n >= SERVICE_REQUESTS_MAX / 2)
         x->wait.looked = true;
     return true;
 }
@@ -499,22 +485,22 @@ static bool run_admitted(struct task *j)
 /* Messages in, on rpc's threads. */
 
 /* Returns the entry of that node, which is added if there is none. NULL if the table is full. */
-static struct service_gateway *gateway_locked(struct service *v, node_id node)
+static struct service_gateway *gateway_locked(struct service_shard *h, node_id node)
 {
-    for (size_t i = 0; i < v->n_gateways; i++)
-        if (v->gateways[i].node == node)
-            return &v->gateways[i];
-    if (v->n_gateways == SERVICE_GATEWAYS_MAX)
+    for (size_t i = 0; i < h->n_gateways; i++)
+        if (h->gateways[i].node == node)
+            return &h->gateways[i];
+    if (h->n_gateways == SERVICE_GATEWAYS_MAX)
         return NULL;
-    v->gateways = xrealloc(v->gateways, (v->n_gateways + 1) * sizeof *v->gateways);
-    v->gateways[v->n_gateways] = (struct service_gateway){.node = node};
-    return &v->gateways[v->n_gateways++];
+    h->gateways = xrealloc(h->gateways, (h->n_gateways + 1) * sizeof *h->gateways);
+    h->gateways[h->n_gateways] = (struct service_gateway){.node = node};
+    return &h->gateways[h->n_gateways++];
 }
 
 /* True: it is another process than the one that was known, if any was. */
-static bool note_gateway_locked(struct service *v, node_id node, uint64_t incarnation)
+static bool note_gateway_locked(struct service_shard *h, node_id node, uint64_t incarnation)
 {
-    struct service_gateway *g = gateway_locked(v, node);
+    struct service_gateway *g = gateway_locked(h, node);
     bool other;
 
     if (g == NULL)
@@ -575,11 +561,13 @@ static enum status check_room_locked(struct service *v, size_t max, struct err *
 
 static void list_locked(struct service *v, struct served *x)
 {
+    struct service_shard *h = shard_of(v, x->from);
+
     x->prev = NULL;
-    x->next = v->head;
+    x->next = h->head;
     if (x->next != NULL)
         x->next->prev = x;
-    v->head = x;
+    h->head = x;
     v->n++;
 }
 
@@ -599,6 +587,7 @@ static bool is_quick(struct served *x, int64_t received_mono)
 /* Batches leave a quarter of the node's requests to those that come alone, such as commits. */
 static void deliver_batch(struct service *v, const struct rpc_msg *msg)
 {
+    struct service_shard *h = shard_of(v, msg->from);
     struct bytes requests[CALL_BATCH_MAX];
     struct served *members[CALL_BATCH_MAX];
     enum call_batch_kind kind;
@@ -612,14 +601,14 @@ static void deliver_batch(struct service *v, const struct rpc_msg *msg)
         members[i] = served_new(v, msg, requests[i], reply);
         members[i]->place = i;
     }
-    pthread_mutex_lock(&v->mu);
+    pthread_mutex_lock(&h->mu);
     st = n > 0 ? check_room_locked(v, SERVICE_REQUESTS_MAX / 4 * 3, &err) : wire_malformed(&err);
     for (size_t i = 0; st == ST_OK && i < n; i++) {
         list_locked(v, members[i]);
         batch_reply_join(reply, i, &members[i]->task);
         task_kick(&members[i]->task); /* under the lock: it cannot be freed before the unlock */
     }
-    pthread_mutex_unlock(&v->mu);
+    pthread_mutex_unlock(&h->mu);
     if (st == ST_OK)
         return;
     space_reply(v->s, msg->token, st, bytes_of(NULL, 0), &err);
@@ -630,13 +619,14 @@ static void deliver_batch(struct service *v, const struct rpc_msg *msg)
 
 static void deliver_one(struct service *v, const struct rpc_msg *msg)
 {
+    struct service_shard *h = shard_of(v, msg->from);
     struct served *x = served_new(v, msg, msg->payload, NULL);
     bool runs_here = is_quick(x, msg->received_mono_ns);
     enum status st;
     struct err err;
 
     metric_add(v->s->m_served, msg->type == WIRE_CALL);
-    pthread_mutex_lock(&v->mu);
+    pthread_mutex_lock(&h->mu);
     st = check_room_locked(v, SERVICE_REQUESTS_MAX, &err);
     if (st == ST_OK)
         list_locked(v, x);
@@ -644,7 +634,7 @@ static void deliver_one(struct service *v, const struct rpc_msg *msg)
         task_claim(&x->task);
     else if (st == ST_OK)
         task_kick(&x->task); /* under the lock: from here on it may end at any moment */
-    pthread_mutex_unlock(&v->mu);
+    pthread_mutex_unlock(&h->mu);
     if (st == ST_OK && runs_here)
         task_run(&x->task);
     if (st == ST_OK)
@@ -656,12 +646,13 @@ static void deliver_one(struct service *v, const struct rpc_msg *msg)
 
 void service_deliver(struct service *v, const struct rpc_msg *msg)
 {
+    struct service_shard *h = shard_of(v, msg->from);
     bool other;
 
     space_rouse(v->s);
-    pthread_mutex_lock(&v->mu);
-    other = note_gateway_locked(v, msg->from, msg->incarnation);
-    pthread_mutex_unlock(&v->mu);
+    pthread_mutex_lock(&h->mu);
+    other = note_gateway_locked(h, msg->from, msg->incarnation);
+    pthread_mutex_unlock(&h->mu);
     if (other)
         lose_gateway(v, msg->from, msg->incarnation);
     if (msg->type == WIRE_CALL && msg->wants_reply &&
@@ -681,20 +672,22 @@ static void on_rpc(void *arg, const struct rpc_msg *msg)
 void service_init(struct service *v, struct txn_space *s)
 {
     *v = (struct service){.s = s};
-    pthread_mutex_init(&v->mu, NULL);
-    pthread_cond_init(&v->empty, NULL);
+    for (size_t i = 0; i < SERVICE_SHARDS; i++) {
+        pthread_mutex_init(&v->shards[i].mu, NULL);
+        pthread_cond_init(&v->shards[i].empty, NULL);
+    }
     if (s->o.hand == NULL)
         rpc_register(s->o.rpc, TXN_RPC_LO, TXN_RPC_HI, on_rpc, v);
 }
 
 /* The next gateway whose link has been down for long enough; 0: none. */
-static node_id next_lost(struct service *v, int64_t mono_ns)
+static node_id next_lost(struct service *v, struct service_shard *h, int64_t mono_ns)
 {
     node_id lost = 0;
 
-    pthread_mutex_lock(&v->mu);
-    for (size_t i = 0; i < v->n_gateways && lost == 0; i++) {
-        struct service_gateway *g = &v->gateways[i];
+    pthread_mutex_lock(&h->mu);
+    for (size_t i = 0; i < h->n_gateways && lost == 0; i++) {
+        struct service_gateway *g = &h->gateways[i];
 
         if (space_peer_up(v->s, g->node)) {
             g->down_since = 0;
@@ -706,7 +699,7 @@ static node_id next_lost(struct service *v, int64_t mono_ns)
             lost = g->node;
         }
     }
-    pthread_mutex_unlock(&v->mu);
+    pthread_mutex_unlock(&h->mu);
     return lost;
 }
 
@@ -714,32 +707,36 @@ static node_id next_lost(struct service *v, int64_t mono_ns)
 static void lose_former(struct service *v, struct leader *l)
 {
     node_id nodes[STORE_NODES_MAX];
-    size_t n_nodes = store_node_ids(v->s->o.store, nodes), n;
-    struct service_gateway *all;
+    size_t n_nodes = store_node_ids(v->s->o.store, nodes);
+    struct {
+        ARRAY_OF(struct service_gateway)
+    } all = {0};
 
-    pthread_mutex_lock(&v->mu);
-    /* Their gateways may never have called this node. From now on their links are watched. */
-    for (size_t i = 0; i < n_nodes; i++)
-        if (nodes[i] != v->s->o.node)
-            (void)gateway_locked(v, nodes[i]);
-    n = v->n_gateways;
-    all = xmalloc(n * sizeof *all + 1);
-    if (n > 0)
-        memcpy(all, v->gateways, n * sizeof *all);
-    pthread_mutex_unlock(&v->mu);
+    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
+        pthread_mutex_lock(&h->mu);
+        /* Their gateways may never have called this node. From now on their links are watched. */
+        for (size_t i = 0; i < n_nodes; i++)
+            if (nodes[i] != v->s->o.node && shard_of(v, nodes[i]) == h)
+                (void)gateway_locked(h, nodes[i]);
+        for (size_t i = 0; i < h->n_gateways; i++)
+            *ARRAY_PUSH(&all) = h->gateways[i];
+        pthread_mutex_unlock(&h->mu);
+    }
     leader_gateway_lost(l, v->s->o.node, store_incarnation(v->s->o.store));
-    for (size_t i = 0; i < n; i++)
-        leader_gateway_lost(l, all[i].node, all[i].lost ? UINT64_MAX : all[i].incarnation);
-    free(all);
+    for (const struct service_gateway *g = all.items; all.n > 0 && g < all.items + all.n; g++)
+        leader_gateway_lost(l, g->node, g->lost ? UINT64_MAX : g->incarnation);
+    ARRAY_FINI(&all);
 }
 
 void service_tick(struct service *v, int64_t mono_ns)
 {
     node_id lost;
 
-    while ((lost = next_lost(v, mono_ns)) != 0) {
-        log_event(v->s->o.log, LOG_INFO, "txn.gateway_lost", "gateway=%u", lost);
-        lose_gateway(v, lost, UINT64_MAX);
+    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
+        while ((lost = next_lost(v, h, mono_ns)) != 0) {
+            log_event(v->s->o.log, LOG_INFO, "txn.gateway_lost", "gateway=%u", lost);
+            lose_gateway(v, lost, UINT64_MAX);
+        }
     }
     for (size_t i = 0; i < v->s->n_awake; i++)
         if (leader_has_taken_over(space_leader(v->s->awake[i])))
@@ -749,45 +746,43 @@ void service_tick(struct service *v, int64_t mono_ns)
 
 void service_end_waits(struct service *v, int64_t mono_ns)
 {
-    pthread_mutex_lock(&v->mu);
-    for (struct served *x = v->head; x != NULL; x = x->next)
-        if (atomic_load(&x->wait_until) <= mono_ns)
-            task_kick(&x->task);
-    pthread_mutex_unlock(&v->mu);
+    for (struct service_shard *h = v->shards; v->n > 0 && h < v->shards + SERVICE_SHARDS; h++) {
+        pthread_mutex_lock(&h->mu);
+        for (struct served *x = h->head; x != NULL; x = x->next)
+            if (atomic_load(&x->wait_until) <= mono_ns)
+                task_kick(&x->task);
+        pthread_mutex_unlock(&h->mu);
+    }
 }
 
 bool service_idle(struct service *v)
 {
-    bool idle;
-
-    pthread_mutex_lock(&v->mu);
-    idle = v->head == NULL;
-    pthread_mutex_unlock(&v->mu);
-    return idle;
+    return v->n == 0;
 }
 
 void service_stop(struct service *v)
 {
-    pthread_mutex_lock(&v->mu);
     v->stopping = true;
-    for (struct served *x = v->head; x != NULL; x = x->next)
-        task_kick(&x->task);
-    while (v->head != NULL)
-        space_wait(v->s, &v->empty, &v->mu);
-    pthread_mutex_unlock(&v->mu);
+    service_end_waits(v, INT64_MAX);
+    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
+        pthread_mutex_lock(&h->mu);
+        while (h->head != NULL)
+            space_wait(v->s, &h->empty, &h->mu);
+        pthread_mutex_unlock(&h->mu);
+    }
 }
 
 void service_gone(struct service *v)
 {
-    pthread_mutex_lock(&v->mu);
     v->gone = true;
-    pthread_mutex_unlock(&v->mu);
 }
 
 void service_fini(struct service *v)
 {
-    ASSERT(v->head == NULL);
-    free(v->gateways);
-    pthread_cond_destroy(&v->empty);
-    pthread_mutex_destroy(&v->mu);
+    ASSERT(v->n == 0);
+    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
+        free(h->gateways);
+        pthread_cond_destroy(&h->empty);
+        pthread_mutex_destroy(&h->mu);
+    }
 }

@@ -18,7 +18,11 @@
 struct txn_space;
 struct served;
 
-enum { SERVICE_GATEWAYS_MAX = 1024, SERVICE_REQUESTS_MAX = 16384 };
+enum {
+    SERVICE_GATEWAYS_MAX = 256 /* of a shard */,
+    SERVICE_REQUESTS_MAX = 16384,
+    SERVICE_SHARDS = 16
+};
 
 struct service_gateway {
     node_id node;
@@ -27,16 +31,21 @@ struct service_gateway {
     bool lost;            /* said so */
 };
 
-struct service {
-    struct txn_space *s;
+/* The requests of the gateways whose ids leave one remainder, so that no mutex is the node's. */
+struct service_shard {
     pthread_mutex_t mu; /* lock 3; guards what follows */
     pthread_cond_t empty;
-    bool stopping;
-    bool gone;           /* nothing can be answered any more */
-    struct served *head; /* all that may be parked */
-    size_t n;
+    struct served *head;              /* all that may be parked */
     struct service_gateway *gateways; /* owned */
     size_t n_gateways;
+};
+
+struct service {
+    struct txn_space *s;
+    _Atomic bool stopping; /* a shard lists no request after its mutex has shown this */
+    _Atomic bool gone;     /* nothing can be answered any more */
+    _Atomic size_t n;      /* requests in all shards, which may pass a limit together */
+    struct service_shard shards[SERVICE_SHARDS];
 };
 
 void service_init(struct service *v, struct txn_space *s);          /* registers the messages */

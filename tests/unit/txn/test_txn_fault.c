@@ -394,9 +394,11 @@ static void forget_gateways(size_t node)
 {
     struct service *service = &world_space(&w, node)->service;
 
-    pthread_mutex_lock(&service->mu);
-    service->n_gateways = 0;
-    pthread_mutex_unlock(&service->mu);
+    for (size_t i = 0; i < SERVICE_SHARDS; i++) {
+        pthread_mutex_lock(&service->shards[i].mu);
+        service->shards[i].n_gateways = 0;
+        pthread_mutex_unlock(&service->shards[i].mu);
+    }
 }
 
 /* The new leader knows of the gateway only by the locks that came with the transfer. */
