@@ -281,6 +281,19 @@ static struct record_field *declared_fields(struct pl_frame *f, uint32_t relatio
     return fields;
 }
 
+/* The search path has had no say in such a domain. */
+static bool is_declared_with_schema(const struct pl_program *program, uint32_t domain)
+{
+    for (size_t i = 0; i < program->n_variables; i++) {
+        const struct pl_variable *v = program->variables[i];
+
+        if (v->resolved && v->source == TYPE_BY_NAME && v->written.schema != NULL &&
+            v->type.base.domain == domain)
+            return true;
+    }
+    return false;
+}
+
 static enum status check_domain(struct pl_frame *f, const struct record_field *v, struct err *err)
 {
     struct bind_options opts = {
@@ -291,7 +304,8 @@ static enum status check_domain(struct pl_frame *f, const struct record_field *v
     if (domain_of(opts.catalog, v->decl.domain) == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "the domain of a variable has been dropped");
-    TRY(bind_check_variable_domain(&opts, v->decl.domain, err));
+    if (!is_declared_with_schema(f->program, v->decl.domain))
+        TRY(bind_check_variable_domain(&opts, v->decl.domain, err));
     TRY(bind_domain(&opts, v->decl.domain, v->decl.domain_items, &rules, err));
     st = domain_check(rules, &v->value, f->host->env, f->scratch, err);
     /* Only a statement can call a function that has statements itself. */
