@@ -308,7 +308,8 @@ static bool admit(struct http_auth *a, const struct http_request *request,
 bool http_authenticate(struct http_auth *a, const struct http_request *request,
                        struct http_caller *out, struct http_response *refusal)
 {
-    struct dialogue dialogue = {a, request->token != NULL ? request->token : request->password};
+    const char *secret = request->token != NULL ? request->token : request->password;
+    struct dialogue dialogue = {a, secret};
     struct arena mem;
     struct login_attempt attempt = {.port = &http_port,
                                     .port_arg = &dialogue,
@@ -325,6 +326,10 @@ bool http_authenticate(struct http_auth *a, const struct http_request *request,
                                     .mem = &mem};
     bool is_admitted;
 
+    if (secret != NULL && strlen(secret) > LOGIN_SECRET_BYTES_MAX) {
+        http_reply_text(refusal, HTTP_BAD_REQUEST, "the password or token is too long");
+        return false;
+    }
     arena_init(&mem, 0);
     is_admitted = admit(a, request, &attempt, refusal);
     if (is_admitted) {
