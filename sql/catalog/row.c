@@ -289,11 +289,9 @@ bool row_inner(const struct table *t, struct bytes key, struct key_level *out)
     const size_t own = row_enclosing_key(t, key).len;
     struct rd r = rd_of(bytes_of(key.ptr + own, key.len - own));
 
-    if (own == key.len)
-        return false;
     out->table = (uint32_t)key_get_id(&r);
     out->index = (uint32_t)key_get_id(&r);
-    return !r.bad;
+    return own < key.len && !r.bad;
 }
 
 void row_skip_levels(struct rd *r, const struct table *t, const struct index *ix, size_t i)

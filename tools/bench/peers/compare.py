@@ -261,7 +261,7 @@ def run_tpcc(meridiand: Path, system: SqlSystem, sizes: Sizes, level: str,
 
 def compare_tpcc(meridiand: Path, sizes: Sizes) -> None:
     levels = {"READ COMMITTED": "read-committed", "SERIALIZABLE": "serializable"}
-    runs = collections.defaultdict(list)
+    runs: dict[tuple[str, SqlSystem], list[tuple[float, float]]] = collections.defaultdict(list)
     with Meridian(meridiand) as own, Postgres() as peer:
         for turn, name in enumerate(list(levels) * sizes.rounds):
             for system in own, peer:
@@ -269,8 +269,9 @@ def compare_tpcc(meridiand: Path, sizes: Sizes) -> None:
                 runs[name, system].append(run_tpcc(meridiand, system, sizes, levels[name], *flags))
     rows = [["Level", "Orders a minute", "PostgreSQL", "CPU per transaction", "PostgreSQL"]]
     for name in levels:
-        (orders, cpu), (peer_orders, peer_cpu) = (
-            map(statistics.median, zip(*runs[name, system], strict=True)) for system in (own, peer))
+        orders, cpu, peer_orders, peer_cpu = (
+            statistics.median(run[figure] for run in runs[name, system])
+            for system in (own, peer) for figure in (0, 1))
         rows.append([name, marked(f"{orders:,.0f}", is_loss=orders < peer_orders),
                      f"{peer_orders:,.0f}", marked(f"{cpu:,.0f} µs", is_loss=cpu > peer_cpu),
                      f"{peer_cpu:,.0f} µs"])
