@@ -229,9 +229,9 @@ enum status txn_validate(struct txn *t, struct err *err)
     return t->reads.n == 0 ? ST_OK : txn_lock_reads(t, &t->reads, err);
 }
 
-/* Puts the reads that lie in the request's tablet into the request, and returns the position of
- * the first one. */
-static size_t attach_reads(struct txn *t, struct request *rq)
+/* Copies the reads that lie in the request's tablet into the request, and returns the position of
+ * the first one. A renewal of the schema lease may validate and free the set while the request runs. */
+static size_t attach_reads(struct txn *t, struct request *rq, struct arena *mem)
 {
     struct readset *r = &t->reads;
     bool below;
@@ -250,8 +250,9 @@ static size_t attach_reads(struct txn *t, struct request *rq)
         first = n == 0 ? i : first;
         n = i - first + 1;
     }
-    rq->spans = &r->spans[first];
-    rq->n_spans = n;
+    rq->spans = arena_alloc(mem, (n + 1) * sizeof *rq->spans);
+    for (rq->n_spans = 0; rq->n_spans < n; rq->n_spans++)
+        rq->spans[rq->n_spans] = key_span_copy(mem, r->spans[first + rq->n_spans]);
     return first;
 }
 
@@ -260,12 +261,17 @@ enum status txn_op_run_validated(struct txn *t, struct op *op, struct err *err)
 {
     struct readset *r = &t->reads;
     enum status st, validated;
+    struct arena mem;
     size_t first;
 
     txn_end_snapshot(t);
-    first = t->owes_validation ? attach_reads(t, &op->rq) : 0;
+    if (!t->owes_validation)
+        return txn_op_run(t, op, err);
+    arena_init(&mem, 0);
+    first = attach_reads(t, &op->rq, &mem);
     st = txn_op_run(t, op, err);
-    if (op->rq.n_spans == 0 || (st != ST_OK && st != ST_NOTFOUND))
+    arena_fini(&mem);
+    if (!t->owes_validation || (st != ST_OK && st != ST_NOTFOUND))
         return st;
     if (op->a.is_validated || MUTATED(carried_reads_assumed_valid)) {
         r->n -= op->rq.n_spans;

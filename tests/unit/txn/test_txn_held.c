@@ -188,6 +188,37 @@ static void no_second_snapshot_comes_before_the_validation(void **state)
     txn_free(t);
 }
 
+/* As a session does when the schema has changed. */
+static enum status renew_and_validate(void *t, struct err *err)
+{
+    struct txn_schema_lease lease;
+
+    must(txn_schema_lease(follower(), NULL, NULL, &lease, NULL), &(struct err){0});
+    assert_true(txn_set_schema(t, &lease));
+    return txn_validate(t, err);
+}
+
+static void schema_may_change_under_the_first_lock(void **state)
+{
+    struct txn *t = begin_rw(follower()), *change = begin_rw(leader());
+    struct txn_schema_lease lease;
+    struct err err;
+
+    (void)state;
+    must(renew_and_validate(t, &err), &err);
+    txn_on_schema(t, renew_and_validate, t);
+    assert_reads(at_snapshot(t), "renewed", TXN_LOCK_PLAIN, "-");
+    must(txn_schema_lease(leader(), NULL, NULL, &lease, &err), &err);
+    assert_true(txn_set_schema(change, &lease));
+    must(txn_schema_change(change, NULL, &err), &err);
+    assert_int_equal(put_str(change, "catalog", "changed"), ST_OK);
+    must(commit(change, NULL, &err), &err);
+
+    assert_reads(t, "renewing", TXN_LOCK_EXCLUSIVE, "-");
+    assert_locked("renewed", TXN_LOCK_EXCLUSIVE);
+    txn_free(t);
+}
+
 static void read_beyond_the_tablet_is_validated_too(void **state)
 {
     const struct txn_scan_options both = {
@@ -222,6 +253,7 @@ int main(void)
         cmocka_unit_test(first_lock_carries_the_reads),
         cmocka_unit_test(reads_are_validated_after_a_lock_that_timed_out),
         cmocka_unit_test(no_second_snapshot_comes_before_the_validation),
+        cmocka_unit_test(schema_may_change_under_the_first_lock),
         cmocka_unit_test(read_beyond_the_tablet_is_validated_too),
     };
 
