@@ -379,6 +379,8 @@ struct world {
     struct sim_node nodes[NODES_MAX];
     bool cut[NODES_MAX + 1][NODES_MAX + 1];         /* from, to: nothing arrives */
     int64_t streamed[NODES_MAX + 1][NODES_MAX + 1]; /* ... when the last word of the stream does */
+    int64_t stalled_until;                          /* the end of the last stall of any stream */
+    struct passing *passings;                       /* sim_tables.c */
     bool healed;
     bool is_finalizing; /* an operator has run SET VERSION */
     int64_t heal_at, end_at;

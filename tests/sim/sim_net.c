@@ -40,8 +40,10 @@ static void stream(struct world *w, struct packet *p)
 
     if (rng_chance(&w->rng, w->prof.loss))
         at += rng_between(&w->rng, 0, AGAIN_NS);
-    if (rng_chance(&w->rng, w->prof.late))
+    if (rng_chance(&w->rng, w->prof.late)) {
         at += rng_between(&w->rng, 0, STALL_NS);
+        w->stalled_until = at > w->stalled_until ? at : w->stalled_until;
+    }
     *last = at > *last ? at : *last + 1;
     sim_event(w, *last, EV_DELIVER, p->to, 0, 0, p);
 }

@@ -3,6 +3,8 @@
  *
  * A silent gateway may be passed over, so exclusion is checked only while no fault can have had an
  * effect. Under faults the checks are those of all sessions: correct histories, no endless wait.
+ * A request and its answer that both stall silence a gateway without a fault. Then only the
+ * transaction that has passed over it is exempt.
  */
 #include "sim_session.h"
 
@@ -11,8 +13,25 @@
 
 enum { TABLES = 2, SETTLED_S = 6 }; /* by then the barriers of the last fault have expired */
 
+/* A transaction that has passed over a gateway while a stream was stalled. */
+struct passing {
+    struct txn_id id;
+    struct passing *next;
+};
+
+static void note_passing(struct world *w, const struct txn *t)
+{
+    struct passing *p = arena_zalloc(&w->mem, sizeof *p);
+
+    *p = (struct passing){t->ref.id, w->passings};
+    w->passings = p;
+}
+
 static bool must_exclude(const struct world *w, const struct txn *t)
 {
+    for (const struct passing *p = w->passings; p != NULL; p = p->next)
+        if (txn_id_eq(p->id, t->ref.id))
+            return false;
     return version_allows(txn_cluster_version(t->s), FEATURE_TABLE_LOCKS) && !w->prof.upgrades &&
            (w->r.n_faults == 0 ||
             (w->healed && t->ref.id.start > w->heal_at + SETTLED_S * (int64_t)NS_PER_S &&
@@ -40,7 +59,7 @@ static void check_exclusion(struct world *w, const struct txn *t, struct table_l
 
 static enum status lock_one(struct world *w, struct txn *t, struct err *err)
 {
-    bool is_strong = rng_chance(&w->rng, 0.15), stale;
+    bool is_strong = rng_chance(&w->rng, 0.15), passed_over = false, stale;
     struct table_lock lock = {
         (uint32_t)rng_below(&w->rng, TABLES),
         (enum table_mode)(is_strong ? TABLE_SHARE + rng_below(&w->rng, TABLE_MODE_END - TABLE_SHARE)
@@ -49,10 +68,12 @@ static enum status lock_one(struct world *w, struct txn *t, struct err *err)
     enum status st;
 
     txn_set_repeatable(t, rng_chance(&w->rng, 0.2));
-    st = is_strong ? txn_exclude_tables(t, &lock, 1, queueing, NULL, err)
+    st = is_strong ? txn_exclude_tables(t, &lock, 1, queueing, &passed_over, err)
                    : txn_lock_tables(t, &lock, 1, &stale, err);
     sim_trace(w, "%u.%u asks for mode %d on table %u: %s", t->ref.gateway, t->ref.id.counter,
               (int)lock.mode, lock.table, status_name(st));
+    if (passed_over && w->now < w->stalled_until)
+        note_passing(w, t);
     if (st == ST_OK && must_exclude(w, t))
         check_exclusion(w, t, lock);
     return st;
