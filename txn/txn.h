@@ -250,6 +250,7 @@ struct txn_locking {
 };
 /* With KEY_SHARE only that the row has its key is locked, and the version is that of the snapshot.
  * item.moved: the row has been given that key, at item.ts. If that is after the snapshot, it can be locked there, `at` item.ts.
+ * With TXN_SKIPS it is the row's own key if the row was deleted at item.ts.
  * At the weak levels a row that has left its key is not found, even if another has taken it (T35). */
 enum status txn_lock_rows(struct txn *t, struct mvcc_item *items, size_t n,
                           const struct txn_locking *how, struct arena *mem, size_t *out_n,

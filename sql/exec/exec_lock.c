@@ -106,9 +106,11 @@ out:
 
 static enum status overtaken(const struct mvcc_item *item, struct err *err)
 {
+    bool has_moved = item->moved.len > 0 && !bytes_eq(item->moved, item->key);
+
     return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
                    "could not serialize access due to concurrent %s",
-                   item->found || item->moved.len > 0 ? "update" : "delete");
+                   item->found || has_moved ? "update" : "delete");
 }
 
 enum status lock_show(struct node *n, const struct rte *r, const struct mvcc_item *item,
@@ -183,7 +185,7 @@ enum status lock_judge(struct node *n, const struct rte *r, tstamp moment, struc
     *out = ROW_GONE;
     if (has_gone_on(io, moment) && level == TXN_READ_COMMITTED)
         TRY(follow(n, r, io, err));
-    else if (!io->found && r->wait == TXN_SKIPS)
+    else if (!io->found && r->wait == TXN_SKIPS && (io->moved.len == 0 || io->ts <= moment))
         return ST_OK; /* somebody else has it */
     else if (changed && level == TXN_REPEATABLE_READ)
         return overtaken(io, err);

@@ -196,6 +196,11 @@ static enum status lock_visible(struct leader *l, struct request *rq, struct mvc
         st = (apart ? lock_same_row : lock_seen)(l, rq, item, a, w, &seen, err);
     if (item->moved.len > 0 && !(apart && st == ST_NOTFOUND && item->ts > rq->t))
         item->ts = seen.newest;
+    /* Otherwise a deleted row would look like a skipped one. */
+    if (locks && rq->wait == TXN_SKIPS && st == ST_NOTFOUND && !w->parked && item->moved.len == 0) {
+        item->moved = item->key;
+        item->ts = seen.newest;
+    }
     a->seen.n_versions += seen.n_versions;
     if (seen.newest > a->seen.newest)
         a->seen.newest = seen.newest;
