@@ -1,6 +1,8 @@
 /*
  * bench kv: its flags, and the runs that they ask for, one after the other.
  */
+#include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -149,6 +151,8 @@ bool bench_parse_pids(const char *list, pid_t out[BENCH_PIDS_MAX], size_t *out_n
     while (list != NULL && *out_n < BENCH_PIDS_MAX && next_word(&list, word, sizeof word)) {
         if (!bench_number("--pids", word, 1, INT32_MAX, &pid))
             return false;
+        if (kill((pid_t)pid, 0) != 0 && errno == ESRCH)
+            return bench_failed("--pids: there is no process %s", word);
         out[(*out_n)++] = (pid_t)pid;
     }
     return true;

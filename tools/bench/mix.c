@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 
-enum { CLIENT_STACK = 256 * 1024, STALL_MAX_S = 30, NAME_WIDTH = 12 };
+enum { CLIENT_STACK = 256 * 1024, STALL_MAX_S = 30, ERROR_PAUSE_MS = 10, NAME_WIDTH = 12 };
 
 enum phase { PHASE_WARM, PHASE_PAUSE, PHASE_MEASURE, PHASE_STOP };
 
@@ -51,6 +51,8 @@ static void operate(struct crowd *cr, struct mix_client *cl, struct mix_result *
     if (st != MRD_OK && st != MRD_RETRY && r->n_errors++ == 0)
         (void)snprintf(r->first_error, sizeof r->first_error, "%s",
                        cl->flaw != NULL ? cl->flaw : cl->error.message);
+    if (st != MRD_OK && st != MRD_RETRY) /* the next one may fail at once too */
+        mono_sleep_until(mono_now() + ERROR_PAUSE_MS * (int64_t)NS_PER_MS);
     if (st != MRD_OK || cr->phase != PHASE_MEASURE)
         return;
     if (r->n_ops[op]++ == 0)
