@@ -133,7 +133,7 @@ static enum walk_step stop_at_generator(void *arg, const struct bx *e, unsigned 
                                         "setval", "currval", "lastval"};
 
     (void)level;
-    if (e->kind == BX_CASE) /* no row may reach the call, and such an index works */
+    if (e->kind == BX_CASE) /* The index works if no row takes that branch. */
         return WALK_PRUNE;
     if (e->kind != BX_FUNC || e->func.func->routine != NULL)
         return WALK_ON;

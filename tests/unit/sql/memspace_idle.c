@@ -69,12 +69,12 @@ enum status txn_amend(struct txn *t, struct key_span span, txn_amend_fn *fn, voi
     abort();
 }
 
-/* A memspace keeps every lock, as a cluster below version 3 does. */
 bool txn_has_lock_terms(const struct txn *t)
 {
     return true;
 }
 
+/* A memspace keeps every lock, as a cluster below version 3 does. */
 bool txn_can_await(const struct txn *t)
 {
     return false;
