@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 
-enum { CLIENT_STACK = 256 * 1024, STALL_MAX_S = 30, ERROR_PAUSE_MS = 10, NAME_WIDTH = 12 };
+enum { CLIENT_STACK = 256 * 1024, STALL_MAX_S = 30, ERROR_PAUSE_MS = 10, NAME_WIDTH_MIN = 7 };
 
 enum phase { PHASE_WARM, PHASE_PAUSE, PHASE_MEASURE, PHASE_STOP };
 
@@ -139,9 +139,10 @@ bool mix_run(const struct mix *m, struct mix_result *out)
     return n == m->n_clients || bench_failed("could not start a thread for each client");
 }
 
-static void print_latency(const char *name, const struct hist *h, int64_t n, double seconds)
+static void print_latency(int width, const char *name, const struct hist *h, int64_t n,
+                          double seconds)
 {
-    (void)printf("%-*s %9.0f %8.3f %8.3f %8.3f %8.1f\n", NAME_WIDTH, name, (double)n / seconds,
+    (void)printf("%-*s %9.0f %8.3f %8.3f %8.3f %8.1f\n", width, name, (double)n / seconds,
                  (double)hist_quantile(h, 0.5) / NS_PER_MS,
                  (double)hist_quantile(h, 0.99) / NS_PER_MS,
                  (double)hist_quantile(h, 0.999) / NS_PER_MS, (double)h->max / NS_PER_MS);
@@ -151,15 +152,21 @@ bool mix_print_latencies(const struct mix *m, const struct mix_result *r)
 {
     struct hist *all = xcalloc(1, sizeof *all);
     bool is_complete = true;
+    int width = NAME_WIDTH_MIN;
 
-    (void)printf("%-*s %9s %8s %8s %8s %8s\n", NAME_WIDTH, "op", "op/s", "p50 ms", "p99 ms",
-                 "p99.9", "max");
     for (unsigned op = 0; op < m->n_ops; op++) {
-        print_latency(m->ops[op].name, &r->latency[op], r->n_ops[op], r->elapsed_s);
+        const int length = (int)strlen(m->ops[op].name);
+
+        width = length > width ? length : width;
+    }
+    (void)printf("%-*s %9s %8s %8s %8s %8s\n", width, "op", "op/s", "p50 ms", "p99 ms", "p99.9",
+                 "max");
+    for (unsigned op = 0; op < m->n_ops; op++) {
+        print_latency(width, m->ops[op].name, &r->latency[op], r->n_ops[op], r->elapsed_s);
         hist_merge(all, &r->latency[op]);
         is_complete &= r->n_ops[op] > 0;
     }
-    print_latency("all", all, r->n_measured, r->elapsed_s);
+    print_latency(width, "all", all, r->n_measured, r->elapsed_s);
     free(all);
     return is_complete;
 }
