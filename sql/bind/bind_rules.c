@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
+#include "sql/bind/index_env.h"
 #include "sql/bind/named.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
@@ -237,6 +238,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     struct row_value *values = arena_alloc(opts->mem, (t->n_columns + 1) * sizeof *values);
     const struct func_user *owner = enter_owner(opts, t, &env);
     const struct zone *zone;
+    struct index_env of_index;
     struct row_binder r;
     struct expr *e;
     size_t n = 0;
@@ -252,6 +254,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
             env.zone = zone;
             row_binder_at(&r, &own, t, slot, CLAUSE_INDEX);
         }
+        index_env_enter(&env, &of_index);
         TRY(sql_parse_kept_expr(t->columns[i].computed_sql, own.mem, &e, err));
         TRY(bind_expr(&r.b, &r.k, e, &values[n].value, err));
         if (t->columns[i].id == t->rewrite.converted)

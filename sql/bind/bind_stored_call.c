@@ -127,45 +127,6 @@ bool calls_need_session(struct bx *e)
     return any_needs_session(&all, false);
 }
 
-static enum walk_step stop_at_generator(void *arg, const struct bx *e, unsigned level)
-{
-    static const char *const names[] = {"random", "setseed", "nextval",
-                                        "setval", "currval", "lastval"};
-
-    (void)level;
-    if (e->kind == BX_CASE) /* The index works if no row takes that branch. */
-        return WALK_PRUNE;
-    if (e->kind != BX_FUNC || e->func.func->routine != NULL)
-        return WALK_ON;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strcmp(e->func.func->name, names[i]) == 0) {
-            *(const char **)arg = names[i];
-            return WALK_STOP;
-        }
-    }
-    return WALK_ON;
-}
-
-const char *calls_generator(struct bx *e)
-{
-    struct called all = {.enters_domains = true};
-    const char *name = NULL;
-
-    add_calls_of(&all, e);
-    for (size_t i = 0; i < all.n; i++) {
-        if (all.items[i]->value != NULL) {
-            (void)bx_visit(all.items[i]->value, stop_at_generator, &name);
-            add_calls_of(&all, all.items[i]->value);
-        }
-    }
-    for (size_t i = 0; i < all.entered.n; i++) {
-        for (size_t k = 0; k < all.entered.items[i]->n; k++)
-            (void)bx_visit(all.entered.items[i]->items[k].cond, stop_at_generator, &name);
-    }
-    ARRAY_FINI(&all.entered);
-    return name;
-}
-
 static uint64_t resolution_of_calls(struct bx *e)
 {
     struct called all = {.enters_domains = true};

@@ -1,5 +1,6 @@
 #include "sql/bind/kept.h"
 
+#include "base/arena_array.h"
 #include "base/text.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/citext_operators.h"
@@ -464,27 +465,25 @@ static void hide_later_columns(const struct bind_use *u, struct arena *mem)
 {
     const struct rte *r = u->rte;
     struct from_item *item = (struct from_item *)(uintptr_t)u->from;
-    struct buf sql = {0};
-    struct stmt_list list;
+    struct target *targets = arena_zalloc(mem, (r->n_columns + 1) * sizeof *targets);
+    struct select_stmt select = {.kind = SELECT_PLAIN, .targets.items = targets};
     bool has_later = false;
-    size_t n = 0;
 
-    buf_put_str(&sql, "SELECT ");
     for (size_t i = 0; i < r->n_columns; i++) {
+        const struct expr column = {.kind = EXPR_COLUMN, .column = {1, {r->names[i]}}};
+
         has_later |= r->hidden[i] && (u->object->table == NULL || !r->table->columns[i].hidden);
-        if (r->hidden[i])
-            continue;
-        buf_put_str(&sql, n++ > 0 ? ", " : "");
-        deparse_ident(&sql, r->names[i]);
+        if (!r->hidden[i])
+            targets[select.targets.n++].expr = ARENA_COPY(mem, &column, 1, 0);
     }
-    buf_put_str(&sql, " FROM t");
-    if (sql_parse(bytes_str(buf_finish(&sql, mem)), mem, &list, NULL) != ST_OK || !has_later)
+    if (!has_later)
         return;
-    *list.items[0]->select->from.items[0] = *item;
+    select.from = (struct from_list){arena_alloc(mem, sizeof *select.from.items), 1};
+    select.from.items[0] = ARENA_COPY(mem, item, 1, 0);
     *item = (struct from_item){.kind = FROM_SUBQUERY,
                                .depth = item->depth,
                                .alias.name = r->alias,
-                               .subquery.select = list.items[0]->select};
+                               .subquery.select = ARENA_COPY(mem, &select, 1, 0)};
 }
 
 /* Fields that the query does not know need aliases if they are in the way of its names, or come

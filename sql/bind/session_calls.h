@@ -6,9 +6,6 @@
 
 /* Does `e` call a SQL function whose expression depends on the session, whatever it declares? */
 bool calls_need_session(struct bx *e);
-/* Returns the name of a function of sequences or random numbers that `e` reaches through a domain's
- * check or a SQL function; or NULL. A job has neither. Direct calls within CASE do not count. */
-const char *calls_generator(struct bx *e);
 /* Given two bindings of an expression, do the names in its functions' bodies mean the same? */
 bool calls_resolve_alike(struct bx *a, struct bx *b);
 

@@ -476,6 +476,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_check_row_types(c, o, err);
     if (st == ST_OK)
         st = ddl_check_default_cycle(c, o, err);
+    if (st == ST_OK)
+        st = ddl_check_creation_cycle(c, o, err);
     if (st == ST_OK && o->kind == OBJECT_SCHEMA)
         st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)
@@ -607,7 +609,7 @@ enum status put_table(struct change *c, struct table *t, struct err *err)
         TRY(ddl_check_not_rewritten(c, was, err));
     TRY(ddl_check_collations(c, t, err));
     TRY(ddl_require_types(c, &(struct object){.table = t}, err));
-    TRY(ddl_check_row_types(c, &(struct object){.id = t->id, .name = t->name, .table = t}, err));
+    TRY(ddl_check_row_types(c, &object, err));
     TRY(ddl_check_default_cycle(c, &object, err));
     ddl_follow_publications(c, was, t);
     TRY(ddl_note_rewrite(c, was, t, err));

@@ -168,6 +168,7 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     struct column *c = &a->b.columns[t->n_columns];
     size_t n_indexes = t->n_indexes, n_constraints = t->n_constraints;
     bool had_pk = a->b.has_pk, differ;
+    struct object changed;
     enum status st = ST_OK;
 
     if (table_column(t, x->name.name) >= 0) {
@@ -186,7 +187,8 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     TRY(ddl_check_column(t->name, x->column, err));
     TRY(ddl_add_column(&a->b, x->column, err));
     TRY(ddl_add_values(&a->b, x->column, err));
-    TRY(ddl_check_generated_cycle(a->b.c, t, c, err));
+    changed = object_of_table(t);
+    TRY(ddl_check_creation_cycle(a->b.c, &changed, err));
     a->rewrite |= c->generated_sql != NULL;
     TRY(fill_column(a, c, err));
     TRY(ddl_add_column_checks(&a->b, x->column, err));

@@ -7,7 +7,6 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/named.h"
-#include "sql/bind/session_calls.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
@@ -44,6 +43,17 @@ void ddl_name_computed(struct change *c, struct table *t)
     }
 }
 
+/* Spaces separate the zones of an index's parts, but a name may have some in angle brackets. */
+static size_t zone_name_len(const char *list)
+{
+    bool is_quoted = false;
+    size_t n = 0;
+
+    for (; list[n] != '\0' && (is_quoted || list[n] != ' '); n++)
+        is_quoted = list[n] == '<' || (is_quoted && list[n] != '>');
+    return n;
+}
+
 /* *out stays NULL if the options name no zone. */
 static enum status read_zone(struct change *c, struct computed_part what, const struct zone **out,
                              struct err *err)
@@ -62,9 +72,9 @@ static enum status read_zone(struct change *c, struct computed_part what, const 
         o->value->konst.value.type == TYPE_UNKNOWN)
         name = arena_strndup(c->mem, (const char *)o->value->konst.value.s.ptr,
                              o->value->konst.value.s.len);
-    for (size_t i = 0; i < what.part && strchr(name, ' ') != NULL; i++)
-        name = strchr(name, ' ') + 1;
-    name = arena_strndup(c->mem, name, strcspn(name, " "));
+    for (size_t i = 0; i < what.part && name[zone_name_len(name)] != '\0'; i++)
+        name += zone_name_len(name) + 1;
+    name = arena_strndup(c->mem, name, zone_name_len(name));
     if (*name == '\0' || !zone_load(name, &zone))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "invalid value for option \"" OPTION_TIME_ZONE "\": \"%s\"", name);
@@ -102,15 +112,6 @@ static enum status share_column(struct table *t, uint16_t column, const struct b
     return err_hint(err, "Drop the other indexes on this expression first.");
 }
 
-enum status ddl_check_computable(struct bx *e, struct err *err)
-{
-    const char *name = calls_generator(e);
-
-    return name == NULL ? ST_OK
-                        : err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                  "an index cannot call %s()", name);
-}
-
 enum status ddl_add_computed(struct change *c, struct table *t, struct computed_part what,
                              uint16_t *out, struct err *err)
 {
@@ -129,8 +130,6 @@ enum status ddl_add_computed(struct change *c, struct table *t, struct computed_
         *out = (uint16_t)bound->var.slot;
         return ST_OK;
     }
-    if (ddl_checks_bodies(c))
-        TRY(ddl_check_computable(bound, err));
     TRY(read_zone(c, what, &zone, err));
     TRY(kept_copy(e, c->mem, &copy, err));
     opts.uses = &uses;

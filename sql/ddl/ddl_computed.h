@@ -10,7 +10,5 @@ enum status ddl_check_relation_name(const struct change *c, const struct object 
                                     struct err *err) MRD_CHECKED;
 /* The same for all tables that the change has written, and also for their fields. */
 enum status ddl_check_written_tables(const struct change *c, struct err *err) MRD_CHECKED;
-/* 0A000 if a job could not compute this expression of an index. */
-enum status ddl_check_computable(struct bx *e, struct err *err) MRD_CHECKED;
 
 #endif

@@ -251,13 +251,7 @@ static bool binds_in_job(const struct change *c, const struct catalog *catalog,
 
     env.catalog = NULL;
     env.enums = &catalog->enums;
-    if (bind_computed(&opts, t, 0, &values, &n, why) != ST_OK)
-        return false;
-    for (size_t i = 0; i < n; i++) {
-        if (ddl_check_computable(values[i].value, why) != ST_OK)
-            return false;
-    }
-    return true;
+    return bind_computed(&opts, t, 0, &values, &n, why) == ST_OK;
 }
 
 /* CREATE INDEX would refuse such a check, so the index could never be built again. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "sql/bind/index_env.h"
 #include "sql/catalog/rights.h"
 #include "sql/types/current_value.h"
 #include "sql/types/utf8.h"
@@ -111,6 +112,7 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
     const struct column *c = &t->columns[v->column];
     struct func_env env = *ev->env;
     struct eval plain = *ev;
+    struct index_env of_index;
 
     if (!is_needed(t, v, row)) {
         row[v->column] = datum_null(v->value->type);
@@ -118,6 +120,8 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
     }
     if (c->generated_sql == NULL)
         env.style = NULL;
+    if (c->generated_sql == NULL && c->id != t->rewrite.converted)
+        index_env_enter(&env, &of_index);
     if (c->zone != NULL)
         env.zone = c->zone;
     plain.env = &env;

@@ -515,7 +515,7 @@ static void print_in(struct printer *p, const struct bx *e)
     }
     open(p);
     print_inside(p, arg, e, true);
-    if (type_is_array(arg->type)) { /* ANY would compare it with the items of the arrays */
+    if (!in_list_is_like_array(e)) {
         put(p, e->in.negated ? " NOT IN (" : " IN (");
         print_list(p, e->in.items, e->in.n);
         put(p, ")");

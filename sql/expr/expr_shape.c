@@ -95,3 +95,19 @@ bool bx_stands_alone(const struct bx *e, const struct bx *around)
     }
     return false;
 }
+
+static bool is_fixed(void *arg, struct bx **e)
+{
+    return (*e)->kind != BX_VAR && !bx_has(*e, BX_ROUTINE) && bx_each(*e, is_fixed, arg);
+}
+
+/* An array would compute the items after the first match too, and those may fail for that row. If
+ * the argument is an array itself, ANY would compare it with the items of the items. */
+bool in_list_is_like_array(const struct bx *e)
+{
+    for (size_t i = 0; i < e->in.n; i++) {
+        if (e->in.items[i]->kind != BX_VAR && !is_fixed(NULL, &e->in.items[i]))
+            return false;
+    }
+    return !type_is_array(e->in.arg->type);
+}

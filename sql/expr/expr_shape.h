@@ -22,5 +22,7 @@ bool bx_is_subscript(const struct bx *e);
 enum shape bx_shape(const struct bx *e);
 /* Returns whether `e` can stand inside `around` without parentheses. */
 bool bx_stands_alone(const struct bx *e, const struct bx *around);
+/* Does the BX_IN mean the same as "= ANY (ARRAY[...])"? */
+bool in_list_is_like_array(const struct bx *e);
 
 #endif

@@ -143,6 +143,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     o.arg = side;
     o.omit_placement = true;
     o.rows_follow = false;
+    o.postpones_domain_parts = true;
     side->printing = &o;
     o.skipped = run->request.skipped;
     o.n_skipped = c == run->named ? run->request.n_skipped : 0;

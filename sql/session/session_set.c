@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "base/text.h"
 #include "sql/catalog/names.h"
@@ -13,6 +14,7 @@
 #include "sql/session/session_trigger.h"
 #include "sql/types/charset.h"
 #include "sql/types/shared_text.h"
+#include "sql/types/zone.h"
 
 static enum status set_characteristics(struct session *s, const struct txn_modes *m,
                                        struct err *err)
@@ -279,6 +281,18 @@ static bool is_operators_dump(const struct session *s, const struct catalog *c,
             (role != NULL && roles_has_rights_of(c, role->id, ROLES_READ_ALL_DATA_ID)));
 }
 
+/* No cast reads an offset of 16 hours or more, so a dump in such a zone could not be loaded. */
+static void keep_dump_loadable(struct session *s)
+{
+    const struct zone *z = settings_zone(s->settings);
+    const int32_t max_s = 16 * 3600;
+    enum status st = ST_OK;
+
+    if (z->n == 0 && (abs(z->first_s) >= max_s || abs(z->std_s) >= max_s || abs(z->dst_s) >= max_s))
+        st = session_start_value(s, "timezone", "UTC", NULL);
+    ASSERT(st == ST_OK);
+}
+
 void session_begin_settings(struct session *s, const char *application_name)
 {
     struct catalog *c = catalog_cache_last(s->db->cache); /* who asked for the login has read it */
@@ -297,6 +311,8 @@ void session_begin_settings(struct session *s, const char *application_name)
         begin_with(s, c, role->id, SETTING_PLAIN);
         begin_with(s, c, role->id, role_setting_prefix(s->database, here));
     }
+    if (same_text(application_name, "pg_dump"))
+        keep_dump_loadable(s);
     if (application_name != NULL) {
         settings_name_program(s->settings, application_name);
         session_forget_default(s, "application_name");

@@ -49,6 +49,8 @@ struct dump_options {
     bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
+    /* Otherwise a domain's default and checks are added later only if the order of ids asks it. */
+    bool postpones_domain_parts;
     bool rows_follow;    /* a populated materialized view is created empty, but readable */
     bool distrusts_code; /* every index that runs a user's code is a DUMP_LATE_INDEX */
     /* So is one with a function that its table's owner may not run. Gets `arg`; may be NULL. */

@@ -96,13 +96,15 @@ static void put_domain(const struct dumper *d, struct buf *out, const struct obj
 
     d->postponed[dump_index_of(d, o)] = postponed;
     buf_printf(out, " AS %s", dump_type(d, &base));
-    postponed[0] = !dump_is_ready(d, o, PART_DEFAULT, 0);
+    postponed[0] = domain->default_sql != NULL &&
+                   (d->o->postpones_domain_parts || !dump_is_ready(d, o, PART_DEFAULT, 0));
     if (domain->default_sql != NULL && !postponed[0])
         buf_printf(out, " DEFAULT %s", pg_domain_default_text(&d->text, domain));
     if (domain->not_null)
         buf_printf(out, " NOT NULL");
     for (size_t i = 0; i < domain->n_checks; i++) {
-        postponed[i + 1] = domain->checks[i].not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
+        postponed[i + 1] = d->o->postpones_domain_parts || domain->checks[i].not_valid ||
+                           !dump_is_ready(d, o, PART_CONSTRAINT, i);
         if (!postponed[i + 1])
             buf_printf(out, "\n    %s", domain_check_text(d, domain, i));
     }
