@@ -186,18 +186,23 @@ static void put_triggers(const struct dumper *d, const struct object *o)
     }
 }
 
-const char *dump_trigger_state(const struct catalog *c, const struct object *table,
-                               const struct object *trigger, struct arena *mem)
+const char *dump_trigger_action(const struct object *trigger, struct arena *mem)
 {
     static const char *const states[] = {[TRIGGER_ON_ORIGIN] = "ENABLE",
                                          [TRIGGER_DISABLED] = "DISABLE",
                                          [TRIGGER_ON_REPLICA] = "ENABLE REPLICA",
                                          [TRIGGER_ALWAYS] = "ENABLE ALWAYS"};
 
-    return arena_printf(mem, "ALTER TABLE %s%s %s TRIGGER %s",
-                        table->table != NULL && table->table->partitioning != NULL ? "ONLY " : "",
-                        names_show_full(c, table, mem), states[trigger->trigger->state],
+    return arena_printf(mem, "%s TRIGGER %s", states[trigger->trigger->state],
                         dump_ident(trigger_name(trigger), mem));
+}
+
+const char *dump_trigger_state(const struct catalog *c, const struct object *table,
+                               const struct object *trigger, struct arena *mem)
+{
+    return arena_printf(mem, "ALTER TABLE %s%s %s",
+                        table->table != NULL && table->table->partitioning != NULL ? "ONLY " : "",
+                        names_show_full(c, table, mem), dump_trigger_action(trigger, mem));
 }
 
 /* A later pass, because a partition gets its triggers when its parent does. */

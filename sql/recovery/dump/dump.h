@@ -95,6 +95,8 @@ void dump_each_role_but_grantees(const struct catalog *c, const struct object *o
 /* Returns the ALTER TABLE that gives the trigger of this name on `table` the state of `trigger`. */
 const char *dump_trigger_state(const struct catalog *c, const struct object *table,
                                const struct object *trigger, struct arena *mem);
+/* The action alone, such as "DISABLE TRIGGER name". */
+const char *dump_trigger_action(const struct object *trigger, struct arena *mem);
 
 /* Return an identifier, quoted where it must be, and a string literal. */
 const char *dump_ident(const char *name, struct arena *mem);

@@ -47,8 +47,7 @@ static void put_inherited_triggers(const struct catalogs *s, const struct object
     if (then->trigger->inherited && now->trigger->inherited)
         put_trigger_comment(s, then, is, now, out);
     if (then->trigger->inherited && now->trigger->inherited &&
-        then->trigger->state != root->trigger->state &&
-        then->trigger->state != now->trigger->state) {
+        then->trigger->state != root->trigger->state) {
         struct object renamed = *then;
 
         renamed.name = now->name;
@@ -57,6 +56,45 @@ static void put_inherited_triggers(const struct catalogs *s, const struct object
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
         put_inherited_triggers(s, catalog_object_by_id(s->then, t->partitioning->items[i].table),
                                root, out);
+}
+
+/* The trigger was created enabled, and its state was set on the partitioned table alone. */
+static void put_trigger_states(const struct catalogs *s, const struct dependent *d, struct buf *out)
+{
+    const struct object *is = counterpart(s, d->object);
+
+    if (is != NULL && is->table != NULL && is->table->partitioning != NULL &&
+        d->item->trigger->state != TRIGGER_ON_ORIGIN)
+        buf_printf(out, "ALTER TABLE %s %s;", names_show_full(s->now, is, s->mem),
+                   dump_trigger_action(d->item, s->mem));
+    put_inherited_triggers(s, d->object, d->item, out);
+}
+
+struct table_key {
+    const struct table *table;
+    const struct constraint *key; /* may be NULL */
+};
+
+static void put_key_names(const struct catalogs *s, struct table_key was, struct table_key is,
+                          struct buf *out)
+{
+    if (was.key == NULL || is.key == NULL || was.key->kind != CONSTRAINT_FOREIGN_KEY)
+        return;
+    if (table_constraint(is.table, was.key->name) == NULL &&
+        table_index(is.table, was.key->name) == NULL)
+        buf_printf(out, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s;",
+                   names_show_full(s->now, catalog_object_by_id(s->now, is.table->id), s->mem),
+                   dump_ident(is.key->name, s->mem), dump_ident(was.key->name, s->mem));
+    for (size_t i = 0; was.table->partitioning != NULL && i < was.table->partitioning->n; i++) {
+        const struct object *then =
+            catalog_object_by_id(s->then, was.table->partitioning->items[i].table);
+        const struct object *now = counterpart(s, then);
+
+        if (now != NULL && now->table->partition_of == is.table->id)
+            put_key_names(
+                s, (struct table_key){then->table, partition_constraint(then->table, was.key)},
+                (struct table_key){now->table, partition_constraint(now->table, is.key)}, out);
+    }
 }
 
 struct table_index {
@@ -157,7 +195,15 @@ const char *dependent_partitions_sql(const struct dependent *d, const struct res
         put_disinherited(&s, d->item, &sql);
         put_defaults(&s, d, &sql);
     } else if (d->kind == DEPENDENT_RULE && d->item->trigger != NULL) {
-        put_inherited_triggers(&s, d->object, d->item, &sql);
+        put_trigger_states(&s, d, &sql);
+    } else if (d->kind == DEPENDENT_CONSTRAINT && d->object->table != NULL) {
+        const struct constraint *k = &d->object->table->constraints[d->at];
+        const struct object *is = counterpart(&s, d->object);
+
+        if (is != NULL)
+            put_key_names(&s, (struct table_key){d->object->table, k},
+                          (struct table_key){is->table, table_constraint(is->table, k->name)},
+                          &sql);
     } else if (d->kind == DEPENDENT_INDEX) {
         const struct index *ix = &d->object->table->indexes[d->at];
         const struct object *is = counterpart(&s, d->object);
