@@ -35,10 +35,7 @@ struct journal {
     struct cluster_mode mode;
     enum text_rules rules;
     size_t n;
-    struct entry {
-        tstamp changed;
-        uint32_t id;
-    } items[JOURNAL_MAX];
+    struct catalog_journal_entry items[JOURNAL_MAX];
 };
 
 static void meta_key(struct buf *key, int which)
@@ -173,7 +170,7 @@ static void journal_add(struct journal *j, tstamp changed, uint32_t id)
         j->since = j->items[0].changed + 1;
         memmove(j->items, j->items + 1, --j->n * sizeof *j->items);
     }
-    j->items[j->n++] = (struct entry){changed, id};
+    j->items[j->n++] = (struct catalog_journal_entry){changed, id};
 }
 
 static enum status read_mark(struct txn *t, enum txn_lock lock, struct arena *mem,
@@ -292,6 +289,24 @@ enum status catalog_read(struct txn *t, struct catalog *known, const struct syst
 out:
     catalog_unref(edited);
     arena_fini(&mem);
+    return st;
+}
+
+enum status catalog_journal_read(struct txn *t, struct arena *mem, struct catalog_journal *out,
+                                 struct err *err)
+{
+    struct journal *j = arena_alloc(mem, sizeof *j);
+    struct catalog_mark mark;
+    enum status st;
+
+    TRY(read_mark(t, TXN_LOCK_NONE, mem, &mark, err));
+    TRY(journal_decode(&mark, j, err));
+    *out = (struct catalog_journal){j->items, j->n};
+    while (out->n > 0 && out->items[0].changed < j->since) {
+        out->items++;
+        out->n--;
+    }
+out:
     return st;
 }
 

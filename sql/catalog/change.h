@@ -16,6 +16,18 @@
 enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
                          struct catalog **out, struct err *err) MRD_CHECKED;
 
+/* The most recent writes of objects, oldest first. A change is listed whole or not at all. */
+struct catalog_journal {
+    struct catalog_journal_entry {
+        tstamp changed; /* the version that the change has replaced */
+        uint32_t id;
+    } * items;
+    size_t n;
+};
+/* Reads the journal of the version that the transaction sees into mem. */
+enum status catalog_journal_read(struct txn *t, struct arena *mem, struct catalog_journal *out,
+                                 struct err *err) MRD_CHECKED;
+
 /* Returns false if the changes between two catalogs of all databases are known to have written only
  * objects that sessions of this database do not see. Otherwise it adds their ids and their old and
  * new names to `changed`, or sets its `all` if those do not tell who is affected. */

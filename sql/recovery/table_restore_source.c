@@ -9,6 +9,7 @@
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/rights.h"
 #include "sql/recovery/table_restore_planning.h"
 #include "txn/admin/version.h"
@@ -175,6 +176,22 @@ static bool has_dropped(void *arg, struct catalog *all)
     return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
 }
 
+/* It covers whatever database_at() can return until a database changes. */
+static struct history_scope scope_of_drop(void *arg, const struct catalog *all)
+{
+    const struct dropped *d = arg;
+    const struct ancestry of = database_ancestry(d->p->now, d->p->s->database);
+    struct history_scope scope = {{catalog_database(all, planning_database_name(d->p))},
+                                  .n_databases = 1};
+
+    for (size_t i = 0; i < of.n; i++) {
+        scope.databases[scope.n_databases++] = of.ids[i];
+        if (of.until[i] < all->version && of.until[i] > scope.stop)
+            scope.stop = of.until[i];
+    }
+    return scope;
+}
+
 /* Finds the drop of the statement's table or schema number i, or of its database. */
 static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct err *err)
 {
@@ -182,8 +199,8 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
     struct dropped d = {p,     catalog_of_database(p->now, 0),
                         table, i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL,
                         false, 0};
-    enum status st =
-        restore_search_history(p->s->db->opts.space, &p->how, has_dropped, &d, out, err);
+    const struct history_search search = {has_dropped, .scope_from = scope_of_drop, .arg = &d};
+    enum status st = restore_search_history(p->s->db->opts.space, &p->how, &search, out, err);
 
     catalog_unref(d.all_now);
     if (st != ST_NOTFOUND && !d.is_hopeless)

@@ -1,5 +1,6 @@
 #include "sql/recovery/restore/last_states.h"
 
+#include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/successors.h"
 
 struct search {
@@ -60,7 +61,9 @@ enum status restore_find_last_states(const struct restore_check *c, const struct
         s.n_wanted += s.is_wanted[i];
     }
     if (s.n_wanted > 0)
-        st = restore_search_history(c->space, c->how, note_states, &s, &ts, err);
+        st = restore_search_history(
+            c->space, c->how, &(struct history_search){note_states, r->source_database, .arg = &s},
+            &ts, err);
     *out = s.states;
     return st == ST_NOTFOUND ? ST_OK : st;
 }

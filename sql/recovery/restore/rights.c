@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/last_states.h"
 #include "sql/recovery/restore/successors.h"
 #include "sql/settings/settings.h"
@@ -97,7 +98,10 @@ static void require_former_schema(struct applicant *a, uint32_t id)
     if (is != NULL && is->name[0] != '\0') {
         require(a, is, RIGHT_USAGE);
     } else if (c->space != NULL && catalog_schema(c->now, was.name) == 0) {
-        st = restore_search_history(c->space, c->how, require_usage_in, a, &ts, a->err);
+        st = restore_search_history(
+            c->space, c->how,
+            &(struct history_search){require_usage_in, c->request->source_database, .arg = a}, &ts,
+            a->err);
         if (st == ST_NOTFOUND)
             require(a, &was, RIGHT_USAGE);
         else if (st != ST_OK)

@@ -58,14 +58,12 @@ static inline bool restore_is_too_old(enum status st, const struct err *err)
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
 }
 
+/* Begins a read-only transaction at ts; 0 is the present. */
+enum status restore_begin_at(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                             struct txn **out, struct err *err) MRD_CHECKED;
 /* Replaces *io with the catalog of all databases at ts; 0 is the present. */
 enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
                                  struct catalog **io, struct err *err) MRD_CHECKED;
-/* Finds the newest timestamp of the retained history whose catalog `matches`, looking only at the
- * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
-enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
-                                   bool (*matches)(void *arg, struct catalog *all), void *arg,
-                                   tstamp *out_ts, struct err *err) MRD_CHECKED;
 
 /* The backups at ts, or at BACKUP_NEWEST. The folder is copied; what it points to is borrowed. */
 enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,

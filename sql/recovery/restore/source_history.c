@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "sql/catalog/change.h"
 #include "sql/catalog/cluster_mode.h"
-#include "sql/limits.h"
 #include "sql/recovery/restore/source.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/admin/tablet_list.h"
@@ -82,8 +81,8 @@ static void history_close(struct restore_source *s)
     free(h);
 }
 
-static enum status begin_at(struct txn_space *space, tstamp ts, const struct txn_patience *how,
-                            struct txn **out, struct err *err)
+enum status restore_begin_at(struct txn_space *space, tstamp ts, const struct txn_patience *how,
+                             struct txn **out, struct err *err)
 {
     const struct txn_options o = {.mode = TXN_READ_ONLY,
                                   .read_ts = ts,
@@ -105,7 +104,7 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
     h->source = (struct restore_source){.ops = &ops, .ts = ts};
     h->space = space;
     h->how = *how;
-    TRY(begin_at(space, ts, how, &h->txn, err));
+    TRY(restore_begin_at(space, ts, how, &h->txn, err));
     txn_in_background(h->txn);
     TRY(explain(ts, catalog_read(h->txn, NULL, &system_views, &h->source.all, err), err));
     *out = &h->source;
@@ -146,40 +145,9 @@ enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struc
 
     catalog_unref(*io);
     *io = NULL;
-    TRY(begin_at(space, ts, how, &t, err));
+    TRY(restore_begin_at(space, ts, how, &t, err));
     TRY(catalog_read(t, NULL, &system_views, io, err));
 out:
     txn_free(t);
     return st;
-}
-
-/* Reads that need not wait look at neither. */
-static enum status check_patience(const struct txn_patience *how, struct err *err)
-{
-    return limit_time(
-        &(struct func_env){.cancel = how->cancel, .deadline_mono_ns = how->deadline_mono_ns}, err);
-}
-
-enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
-                                   bool (*matches)(void *arg, struct catalog *all), void *arg,
-                                   tstamp *out_ts, struct err *err)
-{
-    struct catalog *c = NULL;
-    enum status st;
-
-    TRY(restore_load_catalog(space, 0, how, &c, err));
-    while (c->version > 1) {
-        tstamp before = c->version - 1;
-
-        TRY(check_patience(how, err));
-        TRY(restore_load_catalog(space, before, how, &c, err));
-        if (matches(arg, c)) {
-            *out_ts = before;
-            goto out;
-        }
-    }
-    st = ST_NOTFOUND;
-out:
-    catalog_unref(c);
-    return restore_is_too_old(st, err) ? ST_NOTFOUND : st;
 }

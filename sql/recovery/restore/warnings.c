@@ -19,6 +19,7 @@
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/heirs.h"
+#include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/restore/sequences.h"
@@ -99,7 +100,9 @@ enum status restore_warn_of_later_dependents(const struct restore_check *c, stru
         catalog_object_by_id(c->now, r->tables[0].source) != NULL)
         return ST_OK;
     s.id = r->tables[0].source;
-    st = restore_search_history(c->space, c->how, is_before_drop, &s, &ts, err);
+    st = restore_search_history(
+        c->space, c->how, &(struct history_search){is_before_drop, r->source_database, .arg = &s},
+        &ts, err);
     if (s.before == NULL)
         return st == ST_NOTFOUND ? ST_OK : st;
     then = restore_find_dependents(r, c->then->catalog, c->now, c->then->mem);
