@@ -436,18 +436,6 @@ out:
     return st;
 }
 
-/* char(n) is matched with its padding, which its cast to text would drop. */
-static struct bx *keep_blanks(struct binder *b, struct bx *arg)
-{
-    static const struct cast as_it_is = {
-        .from = TYPE_BPCHAR, .to = TYPE_TEXT, .relabel = true, .immutable = true};
-    struct bx *c = bx_new(b, BX_CAST, TYPE_TEXT, arg->pos), *folded;
-
-    c->cast.arg = arg;
-    c->cast.cast = &as_it_is;
-    return bx_fold(b, c, &folded, NULL) == ST_OK ? folded : c;
-}
-
 /* a SIMILAR TO b is a ~ similar_to_escape(b). */
 static enum status bind_similar(struct binder *b, struct bx **args, size_t n, int pos,
                                 struct bx **out, struct err *err)
@@ -460,6 +448,27 @@ static enum status bind_similar(struct binder *b, struct bx **args, size_t n, in
     TRY(func_resolve(NULL, "similar_to_escape", texts, n - 1, pos, &f, err));
     TRY(bind_func_call(b, f, args + 1, n - 1, pos, &pattern, err));
     TRY(bind_operator(b, NULL, "~", args[0], pattern, pos, out, err));
+out:
+    return st;
+}
+
+/* a LIKE b ESCAPE c is printed as a ~~ like_escape(b, c), and an index must match both. A pattern
+ * that is given later stays as it is, for the planner to find its prefix. Only the operators
+ * keep the padding of char(n). */
+static enum status apply_escape(struct binder *b, struct bx **args, size_t *io_n, int pos,
+                                struct err *err)
+{
+    static const enum sql_type texts[] = {TYPE_TEXT, TYPE_TEXT};
+    const struct func *f;
+    struct bx *pattern;
+    enum status st;
+
+    if (args[0]->type != TYPE_BPCHAR && (args[1]->kind != BX_CONST || args[2]->kind != BX_CONST))
+        return ST_OK;
+    TRY(func_resolve(NULL, "like_escape", texts, 2, pos, &f, err));
+    TRY(bind_func_call(b, f, args + 1, 2, pos, &pattern, err));
+    args[1] = pattern;
+    *io_n = 2;
 out:
     return st;
 }
@@ -489,14 +498,14 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
             return err_position(err, e->pos);
         }
     }
-    if (args[0]->type == TYPE_BPCHAR)
-        args[0] = keep_blanks(b, args[0]);
+    if (n == 3 && e->like.like != LIKE_SIMILAR && !bytes && args[0]->type != TYPE_CITEXT)
+        TRY(apply_escape(b, args, &n, e->pos, err));
     if (e->like.like == LIKE_SIMILAR)
         TRY(bind_similar(b, args, n, e->pos, out, err));
     else if (bytes)
         TRY(n == 3 ? bind_func_call(b, &func_bytes_like_escaped, args, n, e->pos, out, err)
                    : bind_operator(b, NULL, "~~", args[0], args[1], e->pos, out, err));
-    else if (args[0]->type == TYPE_CITEXT && n == 2)
+    else if ((args[0]->type == TYPE_CITEXT && n == 2) || args[0]->type == TYPE_BPCHAR)
         TRY(bind_operator(b, NULL, e->like.like == LIKE_ILIKE ? "~~*" : "~~", args[0], args[1],
                           e->pos, out, err));
     else

@@ -5,6 +5,7 @@
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
+#include "sql/bind/shown_calls.h"
 #include "sql/bind/staged_overloads.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/function.h"
@@ -475,14 +476,10 @@ static enum status place_args(struct call *c, const struct candidate *k, size_t 
                               struct bx **out, struct err *err)
 {
     const struct bind_options *opts = c->b->opts;
-    size_t n_shown = 0; /* a text that is printed has the defaults between its arguments */
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < c->n; i++) {
+    for (size_t i = 0; i < c->n; i++)
         out[k->places[i]] = c->args[i];
-        if (opts->uses == NULL && k->places[i] >= n_shown)
-            n_shown = k->places[i] + 1;
-    }
     if (k->gathers)
         TRY(gather(c, k, n_in - 1, &out[n_in - 1], err));
     for (size_t i = 0; i < n_in; i++) {
@@ -490,7 +487,7 @@ static enum status place_args(struct call *c, const struct candidate *k, size_t 
 
         if (out[i] != NULL)
             continue;
-        if (opts->as_written && i >= n_shown && !function_type_is_polymorphic(a->type.type))
+        if (opts->as_written && !function_type_is_polymorphic(a->type.type))
             out[i] = bx_const(c->b, datum_null(a->type.type), c->e->pos);
         else
             TRY(bind_default(c->b, k->object, a, &out[i], err));
@@ -575,15 +572,17 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
     return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
 }
 
-/* A text that is shown leaves out the defaults at its end, and names a variadic parameter's array. */
+/* A text that is shown has the arguments as given, and a variadic parameter's as one array. */
 static void as_written(const struct call *c, const struct candidate *k, struct bx *io)
 {
-    size_t n = 0;
+    struct bx *const *placed = io->func.args;
+    size_t n = k->gathers ? io->func.n : c->n;
 
-    for (size_t i = 0; i < c->n; i++)
-        n = k->places[i] >= n ? k->places[i] + 1 : n;
+    io->func.args = arena_alloc(c->b->mem, (n + 1) * sizeof *io->func.args);
+    for (size_t i = 0; i < n; i++)
+        io->func.args[i] = bx_with_name(c->b, c->names[i], placed[k->places[i]]);
     io->func.n = n;
-    io->func.spread = n > 0 && function_input(k->object->function, n - 1)->mode == MODE_VARIADIC;
+    io->func.spread = k->gathers || c->e->func.variadic;
 }
 
 /* Raises an error about the call as a whole: "[before]name(types) after". */

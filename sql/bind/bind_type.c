@@ -147,8 +147,13 @@ enum status bind_address_as_inet(struct binder *b, struct expr *call, struct bx 
     return coerce(b, *io, TYPE_INET, CAST_EXPLICIT, io, err);
 }
 
+static bool drops_modifier(const struct bx *e, const struct named_type *to)
+{
+    return e->kind == BX_VAR && !type_is_record(to->type) && e->typmod >= 0 && to->typmod < 0;
+}
+
 /* The value stays as it is, but a printed definition must show the cast. */
-static void leave_domain(struct binder *b, struct bx **io)
+static void relabel(struct binder *b, int32_t typmod, struct bx **io)
 {
     static const struct cast as_it_is = {.relabel = true, .immutable = true};
     struct bx *arg = *io;
@@ -162,6 +167,7 @@ static void leave_domain(struct binder *b, struct bx **io)
     (*io)->cast.arg = arg;
     (*io)->cast.cast = &as_it_is;
     (*io)->cast.context = CAST_EXPLICIT;
+    (*io)->typmod = typmod;
     bx_declare(b, *io);
 }
 
@@ -201,9 +207,8 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
         return ST_OK;
     }
     TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
-    if (to.domain == 0 && (*out)->decl.domain != 0)
-        leave_domain(b, out);
-    /* This cast is not printed, so it must not make a later one necessary. */
+    if (to.domain == 0 && ((*out)->decl.domain != 0 || drops_modifier(*out, &to)))
+        relabel(b, to.typmod, out);
     if ((*out)->kind == BX_VAR && !type_is_record(to.type) && !b->opts->as_written) {
         *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
         (*out)->typmod = to.typmod; /* varchar(5)::varchar has no limit */

@@ -10,6 +10,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 /* A definition that is printed needs only the columns of the views that it reads. Expanding those
  * can take exponential time. */
@@ -90,7 +91,7 @@ static void put_merged(struct buf *out, const struct bx *value, struct arena *me
     } else if (value->kind == BX_CAST) {
         buf_printf(out, "CAST(");
         put_merged(out, value->cast.arg, mem);
-        buf_printf(out, " AS %s)", type_name_format(value->type, value->typmod, mem));
+        buf_printf(out, " AS %s)", type_spelling(value->type, value->typmod, mem));
     }
     for (size_t i = 0; value->kind == BX_COALESCE && i < value->list.n; i++) {
         buf_printf(out, "%s", i == 0 ? "COALESCE(" : ", ");

@@ -10,6 +10,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 /* The tree that is bound with these notes is our own, so they point into it without const. */
 struct citext_notes {
@@ -170,8 +171,7 @@ static struct expr *parsed(struct citext_notes *q, const char *sql)
 
 static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type type)
 {
-    struct expr *e =
-        parsed(q, arena_printf(q->mem, "NULL::%s", type_name_format(type, -1, q->mem)));
+    struct expr *e = parsed(q, arena_printf(q->mem, "NULL::%s", type_spelling(type, -1, q->mem)));
 
     e->cast.arg = arg;
     return e;

@@ -6,6 +6,7 @@
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/kept_edit.h"
+#include "sql/bind/shown_calls.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
@@ -519,80 +520,6 @@ static void show_join(const struct bind_use *u, bool are_hidden, struct spare_na
     }
     ((struct from_item *)(uintptr_t)u->join)->alias.columns =
         (struct ident_list){u->places->items, n};
-}
-
-static bool is_overloaded(const struct catalog *c, const struct object *f)
-{
-    const struct extension *e;
-    size_t n;
-
-    (void)catalog_functions(c, f->schema, f->name, &n); /* only how many */
-    for (size_t i = 0; (e = extension_at(i)) != NULL; i++)
-        n += !extension_is_built_in(e) && extension_next_function(e, f->name, NULL) != NULL &&
-             extension_installed(c, e) != NULL;
-    return n > 1;
-}
-
-/* A printed query may be stored and printed again, which must not add a second cast. */
-static bool is_cast_as(const struct catalog *c, const struct search_path *path,
-                       const struct expr *e, const struct expr *null_cast, struct arena *mem)
-{
-    struct expr own = *null_cast;
-
-    if (e->kind != EXPR_CAST)
-        return false;
-    own.cast.type = e->cast.type;
-    return strcmp(names_show_types(c, path, deparse_expr(&own, mem), mem),
-                  deparse_expr(null_cast, mem)) == 0;
-}
-
-static void cast_argument(const struct catalog *c, const struct search_path *path,
-                          const struct function_type *t, struct expr **io, struct arena *mem)
-{
-    struct expr *cast;
-
-    if (t->rows_of != 0 || function_type_is_polymorphic(t->type) || t->type == TYPE_BPCHAR ||
-        t->type == TYPE_BIT /* whose bare names mean a length of 1 */ ||
-        sql_parse_expr(
-            bytes_str(arena_printf(mem, "NULL::%s", function_type_text(c, path, t, mem))), mem,
-            &cast, NULL) != ST_OK ||
-        is_cast_as(c, path, *io, cast, mem))
-        return;
-    cast->cast.arg = *io;
-    *io = cast;
-}
-
-/* A user's function in the schema of an extension competes with those of the extension. */
-static void show_extension_call(const struct catalog *c, const struct search_path *path,
-                                const struct bind_type_use *u, struct arena *mem)
-{
-    const struct object *installed = extension_installed(c, extension_by_id(u->id));
-    size_t n = 0;
-
-    if (installed != NULL)
-        (void)catalog_functions(c, installed->extension->schema, u->call->name, &n); /* how many */
-    for (size_t i = 0; n > 0 && !call_has_names(u->call) && i < u->call->args.n; i++)
-        cast_argument(c, path, &(struct function_type){.type = func_arg_type(u->chosen, i)},
-                      &u->call->args.items[i], mem);
-}
-
-/* Another function of the name may fit the arguments better by now: casts say which one the call means. */
-static void show_call(const struct catalog *c, const struct search_path *path,
-                      const struct bind_type_use *u, struct arena *mem)
-{
-    const struct object *f = catalog_object_by_id(c, u->id);
-    const struct function_arg *a;
-
-    ((struct expr_func *)(uintptr_t)u->call)->renamed =
-        f != NULL && strcmp(f->name, u->call->name) != 0;
-    if (u->chosen != NULL)
-        show_extension_call(c, path, u, mem);
-    if (f == NULL || !is_overloaded(c, f) || call_has_names(u->call))
-        return;
-    for (size_t i = 0; i < u->call->args.n && (a = function_input(f->function, i)) != NULL; i++) {
-        if (a->mode != MODE_VARIADIC)
-            cast_argument(c, path, &a->type, &u->call->args.items[i], mem);
-    }
 }
 
 /* The position of the output column that a bare name in ORDER BY means, or n_columns. */

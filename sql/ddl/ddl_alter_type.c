@@ -19,6 +19,7 @@
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
 #include "sql/types/type_ops.h"
+#include "sql/types/type_spelling.h"
 #include "txn/admin/version.h"
 
 /* Can the bytes of rows and keys stay as they are? */
@@ -63,7 +64,7 @@ static enum status retype_default(struct alter *a, struct column *c, const struc
     TRY(sql_parse_kept_expr(c->default_sql, mem, &e, err));
     if (e->kind == EXPR_CONST && e->konst.value.type == TYPE_UNKNOWN)
         c->default_sql = arena_printf(mem, "CAST(%s AS %s)", c->default_sql,
-                                      type_name_format(old->type, literal_typmod(old), mem));
+                                      type_spelling(old->type, literal_typmod(old), mem));
     if (bind_column_default(&opts, c, &value, &why) != ST_OK)
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "default for column \"%s\" cannot be cast automatically to type %s", c->name,

@@ -12,7 +12,7 @@
 #include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
-#include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 /* Comparisons of rows are spelled out, which repeats their operands. Nested, the text grows
  * exponentially, so beyond this size the caller shows the definition as it was written. */
@@ -65,10 +65,7 @@ static void print_list(struct printer *p, struct bx *const *items, size_t n)
 static void put_type(struct printer *p, enum sql_type t, int32_t typmod)
 {
     put(p, "::");
-    /* "character" would be one of them. */
-    put(p, t == TYPE_BPCHAR && typmod < 0 ? "bpchar"
-           : t == TYPE_BIT && typmod < 0  ? "\"bit\""
-                                          : type_name_format(t, typmod, p->mem));
+    put(p, type_spelling(t, typmod, p->mem));
 }
 
 static void put_quoted(struct printer *p, struct bytes s)
@@ -139,7 +136,7 @@ static void print_cast(struct printer *p, const struct bx *e, bool implicit)
     bool to_record = type_is_record(e->type) && type_user_id(e->type) == 0;
 
     if (!to_record && (e->cast.context == CAST_EXPLICIT || implicit))
-        print_cast_to(p, e, e->cast.arg, e->type, -1);
+        print_cast_to(p, e, e->cast.arg, e->type, e->cast.arg->type == e->type ? e->typmod : -1);
     else
         print_inside(p, e->cast.arg, e, false);
 }
@@ -187,27 +184,6 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
         print_cast_to(p, e, arg->kind == BX_CAST ? arg->cast.arg : arg, e->type, e->typmod);
 }
 
-/* Types whose values PostgreSQL compares and adds as they are, where we cast one to the other. */
-static bool of_one_family(enum sql_type a, enum sql_type b)
-{
-    static const uint8_t family[TYPE_COUNT] = {
-        [TYPE_INT2] = 1,   [TYPE_INT4] = 1, [TYPE_INT8] = 1,      [TYPE_FLOAT4] = 2,
-        [TYPE_FLOAT8] = 2, [TYPE_DATE] = 3, [TYPE_TIMESTAMP] = 3, [TYPE_TIMESTAMPTZ] = 3,
-        [TYPE_NAME] = 4,   [TYPE_TEXT] = 4};
-
-    a = type_kind(a);
-    b = type_kind(b);
-    return family[a] != 0 && family[a] == family[b];
-}
-
-static const struct bx *operand(const struct bx *e)
-{
-    return e->kind == BX_CAST && e->cast.context != CAST_EXPLICIT &&
-                   of_one_family(e->type, e->cast.arg->type)
-               ? e->cast.arg
-               : e;
-}
-
 /* An extension's operator may need its schema. Without it, PostgreSQL would not find it. */
 static void put_sign(struct printer *p, enum sql_type left, const char *sign)
 {
@@ -225,26 +201,12 @@ static void print_binary(struct printer *p, const struct bx *e, const struct bx 
                          const char *sign, const struct bx *right)
 {
     open(p);
-    print_inside(p, operand(left), e, true);
+    print_inside(p, bx_shown_operand(left), e, true);
     put(p, " ");
     put_sign(p, left->type, sign);
     put(p, " ");
-    print_inside(p, operand(right), e, true);
+    print_inside(p, bx_shown_operand(right), e, true);
     close(p);
-}
-
-/* Functions that are words of the grammar: most are written without parentheses. */
-static bool is_word(const struct bx *e)
-{
-    static const char *const words[] = {"current_date", "current_time",   "current_timestamp",
-                                        "localtime",    "localtimestamp", "current_user",
-                                        "session_user", "current_role",   "current_catalog",
-                                        "user",         "grouping"};
-
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-        if (strcmp(e->func.func->name, words[i]) == 0)
-            return true;
-    return false;
 }
 
 static void print_call(struct printer *p, const struct bx *e)
@@ -253,7 +215,7 @@ static void print_call(struct printer *p, const struct bx *e)
 
     if (strncmp(name, "_pg_", 4) == 0 && e->func.func->id == 0)
         put(p, "information_schema.");
-    if (is_word(e)) {
+    if (bx_is_keyword_call(e)) {
         for (; *name != '\0'; name++)
             buf_put_u8(p->text.buf, (uint8_t)toupper(*name));
         if (e->func.n == 0)
@@ -393,6 +355,8 @@ static void print_operator(struct printer *p, const struct bx *e, const char *si
         print_binary(p, e, e->func.args[0], sign, e->func.args[1]);
         return;
     }
+    if (e->func.args[0]->type == TYPE_BYTEA) /* there is no like_escape() for it */
+        fail(p);
     open(p);
     print_inside(p, e->func.args[0], e, true);
     buf_printf(p->text.buf, " %s like_escape(", sign);
@@ -411,6 +375,15 @@ static void print_func(struct printer *p, const struct bx *e)
         put(p, "]");
     } else if (bx_is_subscript(e)) {
         print_subscripts(p, e);
+    } else if (e->func.func == &func_named_argument) {
+        put_name(p, e->func.args[0]->konst.s);
+        put(p, " => ");
+        print(p, e->func.args[1], true);
+    } else if (e->func.func->id == 0 && e->typmod >= 0 && strcmp(name, "bit") == 0) {
+        open(p); /* a cast of a number */
+        print_inside(p, e->func.args[0], e, true);
+        close(p);
+        put_type(p, e->type, e->typmod);
     } else if (e->func.func->id != 0) {
         print_call(p, e);
     } else if (print_record(p, e) || print_worded(p, e)) {
@@ -505,8 +478,7 @@ static void print_test(struct printer *p, const struct bx *e)
 static void print_in(struct printer *p, const struct bx *e)
 {
     const struct bx *arg = e->in.arg, *first = e->in.items[0];
-    bool cast = arg->kind == BX_CAST && first->kind == BX_CAST &&
-                arg->cast.arg->type == first->cast.arg->type;
+    bool cast = in_list_is_cast_whole(e);
     bool casts_array = cast && arg->type != TYPE_RECORD;
 
     if (e->in.n == 1) {
@@ -642,7 +614,7 @@ static void print_subquery(struct printer *p, const struct bx *e)
     put(p, s->kind == SUBQUERY_EXISTS ? "(EXISTS (" : row ? "((" : "(");
     for (size_t i = 0; i < s->n_left; i++) {
         put(p, i > 0 ? ", " : "");
-        print(p, operand(s->left[i]), true);
+        print(p, bx_shown_operand(s->left[i]), true);
     }
     put(p, row ? ")" : "");
     if (s->n_left > 0 && strcmp(s->cmp[0]->name, "=") == 0 && s->kind != SUBQUERY_ALL &&

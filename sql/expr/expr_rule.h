@@ -8,6 +8,9 @@
 
 #include "sql/expr/expr.h"
 
+/* Pairs a constant name with an argument, in a tree that is only printed. */
+extern const struct func func_named_argument;
+
 struct rule_text {
     struct buf *buf;
     const struct func_env *env; /* names of what constants stand for */

@@ -5,6 +5,8 @@
 #include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
 
+const struct func func_named_argument = {.name = "=>", .n_args = 2};
+
 bool name_is_sign(const char *name)
 {
     return strchr("+-*/%<=>!~|&#^@?", name[0]) != NULL;
@@ -12,7 +14,8 @@ bool name_is_sign(const char *name)
 
 bool bx_is_subscript(const struct bx *e)
 {
-    return e->func.func == &func_array_item || e->func.func == &func_array_slice;
+    return e->func.func == &func_array_item || e->func.func == &func_array_slice ||
+           e->func.func == &func_name_item;
 }
 
 enum shape bx_shape(const struct bx *e)
@@ -101,13 +104,61 @@ static bool is_fixed(void *arg, struct bx **e)
     return (*e)->kind != BX_VAR && !bx_has(*e, BX_ROUTINE) && bx_each(*e, is_fixed, arg);
 }
 
-/* An array would compute the items after the first match too, and those may fail for that row. If
- * the argument is an array itself, ANY would compare it with the items of the items. */
+/* An array would compute the items after the first match too, and those may fail for that row. Nor
+ * would a query's IN match it. If the argument is an array itself, ANY would compare it with the items of the items. */
 bool in_list_is_like_array(const struct bx *e)
 {
     for (size_t i = 0; i < e->in.n; i++) {
-        if (e->in.items[i]->kind != BX_VAR && !is_fixed(NULL, &e->in.items[i]))
+        if (!is_fixed(NULL, &e->in.items[i]))
             return false;
     }
     return !type_is_array(e->in.arg->type);
+}
+
+bool in_list_is_cast_whole(const struct bx *e)
+{
+    const struct bx *arg = e->in.arg;
+    bool is_cast = arg->kind == BX_CAST;
+
+    for (size_t i = 0; is_cast && i < e->in.n; i++) {
+        const struct bx *item = e->in.items[i];
+
+        is_cast = item->kind == BX_CAST ? item->cast.arg->type == arg->cast.arg->type
+                                        : i > 0 && item->kind == BX_CONST && item->konst.null;
+    }
+    return is_cast;
+}
+
+/* Types whose values PostgreSQL compares and adds as they are, where we cast one to the other. */
+static bool of_one_family(enum sql_type a, enum sql_type b)
+{
+    static const uint8_t family[TYPE_COUNT] = {
+        [TYPE_INT2] = 1,   [TYPE_INT4] = 1, [TYPE_INT8] = 1,      [TYPE_FLOAT4] = 2,
+        [TYPE_FLOAT8] = 2, [TYPE_DATE] = 3, [TYPE_TIMESTAMP] = 3, [TYPE_TIMESTAMPTZ] = 3,
+        [TYPE_NAME] = 4,   [TYPE_TEXT] = 4};
+
+    a = type_kind(a);
+    b = type_kind(b);
+    return family[a] != 0 && family[a] == family[b];
+}
+
+const struct bx *bx_shown_operand(const struct bx *e)
+{
+    return e->kind == BX_CAST && e->cast.context != CAST_EXPLICIT &&
+                   of_one_family(e->type, e->cast.arg->type)
+               ? e->cast.arg
+               : e;
+}
+
+bool bx_is_keyword_call(const struct bx *e)
+{
+    static const char *const words[] = {"current_date", "current_time",   "current_timestamp",
+                                        "localtime",    "localtimestamp", "current_user",
+                                        "session_user", "current_role",   "current_catalog",
+                                        "user",         "grouping"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        if (strcmp(e->func.func->name, words[i]) == 0)
+            return true;
+    return false;
 }

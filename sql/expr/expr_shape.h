@@ -1,5 +1,5 @@
 /*
- * expr_shape.h - where a printed expression needs parentheses. Pure functions.
+ * expr_shape.h - which form a printed expression takes. Pure functions.
  */
 #ifndef MRD_SQL_EXPR_EXPR_SHAPE_H
 #define MRD_SQL_EXPR_EXPR_SHAPE_H
@@ -19,10 +19,16 @@ enum shape {
 bool name_is_sign(const char *name);
 /* `e` is a BX_FUNC. */
 bool bx_is_subscript(const struct bx *e);
+/* Is the BX_FUNC a word of the grammar? Most of these are written without parentheses. */
+bool bx_is_keyword_call(const struct bx *e);
+/* Returns the operand without an implicit cast that PostgreSQL would not need. */
+const struct bx *bx_shown_operand(const struct bx *e);
 enum shape bx_shape(const struct bx *e);
 /* Returns whether `e` can stand inside `around` without parentheses. */
 bool bx_stands_alone(const struct bx *e, const struct bx *around);
 /* Does the BX_IN mean the same as "= ANY (ARRAY[...])"? */
 bool in_list_is_like_array(const struct bx *e);
+/* Are its argument and all its items cast from one type, so that the array can be cast instead? */
+bool in_list_is_cast_whole(const struct bx *e);
 
 #endif

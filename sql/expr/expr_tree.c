@@ -230,17 +230,57 @@ static bool same_list(const struct bx *in, const struct bx *any, enum sameness h
     return same;
 }
 
+static bool is_operator_like(const struct bx *call, const struct func *f)
+{
+    return call->func.n == 2 && call->func.func->routine == NULL && f->n_args == 2 &&
+           call->func.func->args[0] == f->args[0] && call->func.func->args[1] == f->args[1] &&
+           call->func.func->collation == f->collation;
+}
+
+/* x IN (1) is printed as x = 1. */
+static bool same_comparison(const struct bx *in, const struct bx *call, enum sameness how)
+{
+    return in->in.n == 1 && is_operator_like(call, in->in.eq) &&
+           call->func.func->cmp == (in->in.negated ? CMP_NE : CMP_EQ) &&
+           same_tree(in->in.arg, call->func.args[0], how) &&
+           same_tree(in->in.items[0], call->func.args[1], how);
+}
+
+/* NOT LIKE is printed as !~~, and IS NOT DISTINCT FROM as NOT (... IS DISTINCT FROM ...). */
+static bool is_negation(const struct bx *e, const struct bx *of, enum sameness how)
+{
+    if (e->kind == BX_DISTINCT && of->kind == BX_DISTINCT) {
+        struct bx opposite = *e;
+
+        opposite.distinct.negated = !e->distinct.negated;
+        return same_tree(&opposite, of, how);
+    }
+    return e->kind == BX_FUNC && of->kind == BX_FUNC && is_operator_like(of, e->func.func) &&
+           strncmp(e->func.func->name, "!~", 2) == 0 &&
+           strcmp(e->func.func->name + 1, of->func.func->name) == 0 &&
+           same_tree(e->func.args[0], of->func.args[0], how) &&
+           same_tree(e->func.args[1], of->func.args[1], how);
+}
+
+/* A restored index has the printed form of its expression, and must still match the queries. */
+static bool is_printed_as(const struct bx *written, const struct bx *printed, enum sameness how)
+{
+    if (written->kind == BX_IN && printed->kind == BX_ANY)
+        return same_list(written, printed, how);
+    if (written->kind == BX_IN && printed->kind == BX_FUNC)
+        return same_comparison(written, printed, how);
+    return written->kind == BX_NOT && is_negation(printed, written->unary, how);
+}
+
 static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how)
 {
     struct children ca = {.n = 0}, cb = {.n = 0};
 
     if (a == b)
         return true;
-    if (a->kind == BX_IN && b->kind == BX_ANY)
-        return same_list(a, b, how);
-    if (a->kind == BX_ANY && b->kind == BX_IN)
-        return same_list(b, a, how);
-    if (a->kind != b->kind || a->type != b->type || !same_node(a, b, how))
+    if (a->kind != b->kind)
+        return is_printed_as(a, b, how) || is_printed_as(b, a, how);
+    if (a->type != b->type || !same_node(a, b, how))
         return false;
     (void)bx_each(a, collect, &ca);
     (void)bx_each(b, collect, &cb);

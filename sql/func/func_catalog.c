@@ -10,6 +10,7 @@
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 static enum status tell(const struct func_env *env, const struct func_question *q,
                         struct arena *mem, struct datum *out)
@@ -465,11 +466,12 @@ static enum status format_type(FUNC_ARGS)
         (void)func_put_text(name, out);
     else
         (void)func_put_text(
-            bytes_str(t == TYPE_UNKNOWN                                 ? "???"
-                      : t == TYPE_BPCHAR && !args[1].null && typmod < 0 ? "bpchar"
-                      : t == TYPE_BIT && !args[1].null && typmod < 0
-                          ? "\"bit\""
-                          : func_show_type(env, type_name_format(t, typmod, mem), mem)),
+            bytes_str(t == TYPE_UNKNOWN
+                          ? "???"
+                          : func_show_type(
+                                env,
+                                (args[1].null ? type_name_format : type_spelling)(t, typmod, mem),
+                                mem)),
             out);
     return ST_OK;
 }

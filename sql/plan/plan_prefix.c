@@ -126,8 +126,6 @@ static struct bx *find_prefix(const struct bx *e, struct arena *mem, struct pref
          (!is_string_constant(e->func.args[2]) || e->func.args[2]->type != TYPE_TEXT)))
         return NULL;
     text = e->func.args[0];
-    if (text->kind == BX_CAST && text->cast.cast->relabel && text->cast.arg->type == TYPE_BPCHAR)
-        text = text->cast.arg;
     escape = e->func.n > 2 ? &e->func.args[2]->konst : NULL;
     *out = (struct prefix){.start = e->func.args[1]->konst.s};
     if (is_builtin(e, "~~", e->func.n))

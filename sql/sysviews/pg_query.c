@@ -14,6 +14,7 @@
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/virtual_pg.h"
+#include "sql/types/type_spelling.h"
 
 enum { DEEPER = 8 }; /* blanks before the lines of an inner query */
 
@@ -313,7 +314,7 @@ static void print_targets(struct printer *p, const struct query *q, const struct
         put_expr(p, e, true);
         /* Without a cast, t.* would mean the columns of t. */
         if (e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null)
-            put(p, arena_printf(p->from->mem, "::%s", type_called(e->type).s));
+            put(p, arena_printf(p->from->mem, "::%s", type_spelling(e->type, -1, p->from->mem)));
         if (own != NULL && !e->decl.is_written && strcmp(own, name) == 0)
             continue;
         put(p, " AS ");

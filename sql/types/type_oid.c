@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/types/cast.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 static const struct {
     uint32_t oid, array_oid;
@@ -45,4 +46,14 @@ const char *type_name_format(enum sql_type type, int32_t typmod, struct arena *m
     if (type_is_array(type))
         return arena_printf(mem, "%s[]", type_name_format(type_item_of(type), typmod, mem));
     return type_ops(type)->typmod_name(typmod, mem);
+}
+
+const char *type_spelling(enum sql_type type, int32_t typmod, struct arena *mem)
+{
+    enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
+
+    if (typmod >= 0 || (item != TYPE_BPCHAR && item != TYPE_BIT))
+        return type_name_format(type, typmod, mem);
+    return arena_printf(mem, "%s%s", item == TYPE_BIT ? "\"bit\"" : "bpchar",
+                        item == type ? "" : "[]");
 }

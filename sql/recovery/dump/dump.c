@@ -21,6 +21,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/recovery/dump/dump_int.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 const char *dump_ident(const char *name, struct arena *mem)
 {
@@ -90,14 +91,9 @@ const char *dump_keyword(const struct object *o)
 static const char *bare_type(const struct dumper *d, const struct column *c)
 {
     enum sql_type type = column_declared_type(c);
-    enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
     int32_t typmod = c->domain != 0 ? -1 : c->typmod;
 
-    /* Without a length, "character" and "bit" would mean a length of 1. */
-    if (typmod < 0 && (item == TYPE_BPCHAR || item == TYPE_BIT))
-        return arena_printf(d->mem, "%s%s", item == TYPE_BIT ? "\"bit\"" : "bpchar",
-                            item == type ? "" : "[]");
-    return names_show_types(d->catalog, d->o->env->path, type_name_format(type, typmod, d->mem),
+    return names_show_types(d->catalog, d->o->env->path, type_spelling(type, typmod, d->mem),
                             d->mem);
 }
 
