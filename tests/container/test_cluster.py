@@ -32,6 +32,14 @@ def expect(actual, expected):
     assert actual == expected, f"expected {expected!r}, got {actual!r}"
 
 
+def served_certificate(pod):
+    """Returns None if a reload closes the connection, as it does with all on the HTTP port."""
+    try:
+        return ssl.get_server_certificate((pod.address, 8433))
+    except (ssl.SSLEOFError, ConnectionResetError):
+        return None
+
+
 class Test:
     def __init__(self, tools, directory):
         self.dir, self.meridian = directory, tools / "meridian/meridian"
@@ -151,7 +159,7 @@ class Test:
             pod.update_volumes()
         for pod in map(self.pod, range(3)):
             self.wait("the new certificate",
-                      lambda: ssl.get_server_certificate((pod.address, 8433)) == renewed)
+                      lambda: served_certificate(pod) == renewed)
         self.wait("the new password", lambda: self.answer(SERVICE, "SELECT 1") == "1")
         for pod in map(self.pod, range(3)):
             statements = self.answer(f"{pod.name}.{DOMAIN}", "SELECT query FROM pg_stat_statements")
