@@ -228,7 +228,8 @@ static enum status check_privileges(const struct poll *p, struct err *err)
     enum status st;
 
     TRY(catalog_cache_current(p->options.cache, &p->options.how, &lease, &now, err));
-    if (now->version == p->session->who.by->version)
+    /* A transaction may have found the tables in an older catalog, and so in other schemas. */
+    if (now->version == p->session->who.by->version && now->version == p->named_in->version)
         goto out;
     all = now;
     now = catalog_of_database(all, p->session->database);

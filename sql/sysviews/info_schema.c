@@ -688,8 +688,7 @@ static enum status fill_enabled_roles(const struct virtual_source *from, struct 
 
     (void)err;
     for (size_t i = 0; (o = roles_next(from->catalog, &i)) != NULL;)
-        if (user == NULL || user->superuser ||
-            roles_has_rights_of(from->catalog, user->role, o->id))
+        if (user == NULL || user->superuser || virtual_has_privileges_of(from, o->id))
             pg_put_text(ROW(&s, enabled_roles), o->name);
     return ST_OK;
 }

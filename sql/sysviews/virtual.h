@@ -91,6 +91,8 @@ enum status virtual_fill_transactions(const struct virtual_source *from, struct 
 enum status virtual_fill_locks(const struct virtual_source *from, struct virtual_rows *out,
                                struct err *err) MRD_CHECKED;
 bool virtual_is_point(const struct txn_shown_lock *l); /* else a range of keys */
+/* By current memberships, also in a read of the past. */
+bool virtual_has_privileges_of(const struct virtual_source *from, uint32_t role);
 /* What a session does is for itself, for who has the rights of its role, and for pg_read_all_stats. */
 bool virtual_shows_session(const struct virtual_source *from, uint32_t role);
 

@@ -28,8 +28,7 @@ static struct datum id_text(struct txn_id id, struct arena *mem)
                                                   id.gateway, id.counter));
 }
 
-/* By current memberships: sessions are those of now, also in a read of the past. */
-static bool has_privileges_of(const struct virtual_source *from, uint32_t role)
+bool virtual_has_privileges_of(const struct virtual_source *from, uint32_t role)
 {
     const struct func_catalog *session = from->env->catalog;
     struct func_claim q = {
@@ -45,8 +44,9 @@ bool virtual_shows_session(const struct virtual_source *from, uint32_t role)
 
     /* Each database has another pg_database_owner, and the role alone does not tell which. */
     return user == NULL || user->superuser ||
-           (role != 0 && role != ROLES_DATABASE_OWNER_ID && has_privileges_of(from, role)) ||
-           has_privileges_of(from, ROLES_READ_ALL_STATS_ID);
+           (role != 0 && role != ROLES_DATABASE_OWNER_ID &&
+            virtual_has_privileges_of(from, role)) ||
+           virtual_has_privileges_of(from, ROLES_READ_ALL_STATS_ID);
 }
 
 /* The id of a transaction is shown to those who may see its session (NULL: it has none). */
