@@ -363,6 +363,29 @@ static void warn_of_abandoned_branch(struct planning *p, const char *former)
                        former);
 }
 
+/* Returns the newest time of the former cluster's backups that is part of this cluster's past and
+ * later than the source. Backups of one database end before the time that this cluster took. */
+static tstamp last_shared_time(struct planning *p, const struct restore_status *own)
+{
+    const struct restore_spec request = p->request;
+    struct backup_folder folder;
+    struct backup_listing l = {0};
+    tstamp last = 0;
+    struct err why; /* open_former() meets it again */
+
+    if (choose_folder(p, own->source, &why) == ST_OK &&
+        backups_own_folder(p->s->db->opts.backups, request.destination, p->how.cancel, &p->mem,
+                           &folder, &why) == ST_OK) {
+        folder.cluster_id = p->request.cluster_id;
+        if (backup_list(&folder, &p->mem, &l, &why) != ST_OK)
+            l.n_intervals = 0;
+    }
+    p->request = request;
+    for (size_t i = 0; i < l.n_intervals && l.intervals[i].from <= own->restored_to; i++)
+        last = l.intervals[i].to < own->restored_to ? l.intervals[i].to : own->restored_to;
+    return last > p->source->ts ? last : own->restored_to;
+}
+
 /* After a switch back, this cluster's own backups from before its rejoin may hold a branch that was
  * abandoned. */
 static enum status open_any_backups(struct planning *p, struct err *err)
@@ -384,8 +407,8 @@ static enum status open_any_backups(struct planning *p, struct err *err)
         return opened;
     if (r->ts != BACKUP_NEWEST && opened == ST_OK)
         TRY(primary_since(p, &since, err));
-    TRY(open_former(p, own.source, r->ts == BACKUP_NEWEST ? own.restored_to : r->ts, since, &choice,
-                    err));
+    TRY(open_former(p, own.source, r->ts == BACKUP_NEWEST ? last_shared_time(p, &own) : r->ts,
+                    since, &choice, err));
     if (opened == ST_OK && choice == FORMER_LACKS_TIME)
         warn_of_abandoned_branch(p, own.source);
     st = choice == FORMER_IS_TAKEN ? ST_OK : opened;

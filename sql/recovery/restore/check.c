@@ -328,6 +328,7 @@ static enum status check_name(const struct restore_check *c, const struct object
 /* Fails with the source's error if the rows cannot be read, as when they are too old. */
 static enum status probe_rows(const struct restore_check *c, const struct table *t, struct err *err)
 {
+    const struct object *o = catalog_object_by_id(c->then->catalog, t->id);
     struct bytes key, value;
     enum status st = restore_rows_seek(c->source, t, (struct bytes){0}, err);
 
@@ -342,7 +343,11 @@ static enum status probe_rows(const struct restore_check *c, const struct table 
                   "or use a backup."
                 : "The rows of table %s are gone. Use a backup, or try the others WITH (skip = "
                   "...).",
-            check_shown(c, catalog_object_by_id(c->then->catalog, t->id)));
+            check_shown(c, o));
+    if (restore_is_too_old(st, err) && c->request->n_tables > 1)
+        return err_hint(err, "The rows of %s %s are gone. Use a backup, or restore the others%s.",
+                        object_noun(o), check_shown(c, o),
+                        c->request->dependents ? " without WITH (dependents)" : "");
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 

@@ -8,9 +8,9 @@
 #include "sql/recovery/restore/column_sequences.h"
 #include "sql/recovery/restore/successors.h"
 
-/* A table that a restore has made. */
+/* A table or sequence that a restore has made. */
 struct descendant {
-    const struct object *table;
+    const struct object *object;
     uint32_t origin;
 };
 
@@ -54,14 +54,15 @@ struct heir_search heir_search_of(const struct catalog *then, struct catalog *la
 {
     struct heir_search s = {then, later, same_cluster, .mem = mem};
 
-    for (size_t i = 0; same_cluster && i < later->n_tables; i++) {
-        uint32_t id = later->tables[i]->id, origin = restore_origin(later, id);
+    for (size_t i = 0; same_cluster && i < later->n_objects; i++) {
+        const struct object *o = &later->objects[i];
+        uint32_t origin =
+            o->table != NULL || o->sequence != NULL ? restore_origin(later, o->id) : o->id;
 
-        if (origin == id)
+        if (origin == o->id)
             continue;
         ARENA_EXTEND(mem, s.descendants, s.n_descendants);
-        s.descendants[s.n_descendants++] =
-            (struct descendant){catalog_object_by_id(later, id), origin};
+        s.descendants[s.n_descendants++] = (struct descendant){o, origin};
     }
     return s;
 }
@@ -181,6 +182,12 @@ static void add_namesakes(struct finding *f, uint32_t database)
         add_heirs_in_table(f, *k, namesake_in(f->s, database, k->table));
 }
 
+static bool is_later_relative(const struct heir_search *s, size_t i, uint32_t origin)
+{
+    return s->descendants[i].origin == origin &&
+           catalog_object_by_id(s->then, s->descendants[i].object->id) == NULL;
+}
+
 static void add_relatives(struct finding *f, struct fed_column was)
 {
     const struct heir_search *s = f->s;
@@ -188,9 +195,19 @@ static void add_relatives(struct finding *f, struct fed_column was)
 
     add_heirs_in_table(f, was, catalog_object_by_id(s->later, was.table->id));
     for (size_t i = 0; i < s->n_descendants; i++) {
-        if (s->descendants[i].origin == origin &&
-            catalog_object_by_id(s->then, s->descendants[i].table->id) == NULL)
-            add_heirs_in_table(f, was, s->descendants[i].table);
+        if (is_later_relative(s, i, origin))
+            add_heirs_in_table(f, was, s->descendants[i].object);
+    }
+}
+
+/* An application may call nextval() itself, so that no column leads to these. */
+static void add_restored_sequences(struct finding *f)
+{
+    uint32_t origin = restore_origin(f->s->then, f->of->sequence->id);
+
+    for (size_t i = 0; i < f->s->n_descendants; i++) {
+        if (is_later_relative(f->s, i, origin))
+            (void)add_heir(f, f->s->descendants[i].object); /* another role's is not ours */
     }
 }
 
@@ -208,6 +225,7 @@ struct heirs heirs_find(struct heir_search *s, const struct feeding *of)
         add_namesakes(&f, home);
     for (size_t i = 0; i < of->n_columns; i++)
         add_relatives(&f, of->columns[i]);
+    add_restored_sequences(&f);
     (void)add_heir(&f, catalog_object_by_id(s->later, of->sequence->id)); /* it is never refused */
     return f.found;
 }

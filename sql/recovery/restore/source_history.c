@@ -40,9 +40,10 @@ static enum status history_seek(struct restore_source *s, const struct table *t,
     struct history *h = (struct history *)s;
     const struct txn_scan_options o = {.start = start, .end = end, .lock = TXN_LOCK_NONE};
 
-    (void)t;
     txn_scan_close(h->scan);
     h->scan = NULL;
+    if (t != NULL && t->partitioning != NULL) /* its partitions may have a longer history */
+        return ST_OK;
     return explain(s->ts, txn_scan_open(h->txn, &o, &h->scan, err), err);
 }
 
@@ -51,6 +52,8 @@ static enum status history_next(struct restore_source *s, struct bytes *out_key,
 {
     struct history *h = (struct history *)s;
 
+    if (h->scan == NULL)
+        return ST_NOTFOUND;
     return explain(s->ts, txn_scan_next(h->scan, out_key, out_value, err), err);
 }
 

@@ -590,7 +590,9 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
                              pedigree_text(named, o, staged, c->mem), err));
         if (all->request->inert)
             continue;
-        if (staged != NULL && o->table != NULL)
+        if (o->sequence != NULL && is_current && restore_includes(all->request, named, o))
+            staged = restore_namesake(named, o, c->catalog, c->mem);
+        if (staged != NULL && o->labels == NULL)
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
                              arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
         if (o->extension != NULL &&

@@ -10,7 +10,8 @@
 #include "sql/catalog/catalog.h"
 
 /* The origin is stored as a comment on a constraint that no table has. Every release can read such
- * an object, none shows it, and it is dropped with the table. */
+ * an object, none shows it, and it is dropped with the table. From cluster version 3 on, a
+ * sequence has one too. */
 #define ORIGIN_OBJECT "k0origin"
 
 /* Returns the table's own id unless it was restored. */
