@@ -770,7 +770,8 @@ enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, s
                    err)); /* each time: callers compare it with all that came before */
     b->n_nodes = 0;
     TRY(compares_rows(e) ? bind_row(b, k, e, out, err) : bind_node(b, k, e, out, err));
-    if ((*out)->decl.collation == COLLATION_CONFLICT && (*out)->decl.is_explicit)
+    if ((*out)->decl.collation == COLLATION_CONFLICT && (*out)->decl.is_explicit &&
+        !b->opts->as_written)
         TRY(bind_refuse_conflict((*out)->decl, e->pos, err));
     if ((*out)->kind == BX_SUBQUERY)
         (*out)->subquery->n_nodes = b->n_nodes;

@@ -580,7 +580,8 @@ static void as_written(const struct call *c, const struct candidate *k, struct b
 
     io->func.args = arena_alloc(c->b->mem, (n + 1) * sizeof *io->func.args);
     for (size_t i = 0; i < n; i++)
-        io->func.args[i] = bx_with_name(c->b, c->names[i], placed[k->places[i]]);
+        io->func.args[i] = shown_argument(c->b, function_input(k->object->function, k->places[i]),
+                                          c->names[i], placed[k->places[i]]);
     io->func.n = n;
     io->func.spread = k->gathers || c->e->func.variadic;
 }

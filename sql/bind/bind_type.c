@@ -6,6 +6,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/bind/named.h"
+#include "sql/bind/shown_calls.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -152,25 +153,6 @@ static bool drops_modifier(const struct bx *e, const struct named_type *to)
     return e->kind == BX_VAR && !type_is_record(to->type) && e->typmod >= 0 && to->typmod < 0;
 }
 
-/* The value stays as it is, but a printed definition must show the cast. */
-static void relabel(struct binder *b, int32_t typmod, struct bx **io)
-{
-    static const struct cast as_it_is = {.relabel = true, .immutable = true};
-    struct bx *arg = *io;
-
-    if (!b->opts->as_written) {
-        arg->decl.domain = 0;
-        arg->decl.domain_items = false;
-        return;
-    }
-    *io = bx_new(b, BX_CAST, arg->type, arg->pos);
-    (*io)->cast.arg = arg;
-    (*io)->cast.cast = &as_it_is;
-    (*io)->cast.context = CAST_EXPLICIT;
-    (*io)->typmod = typmod;
-    bx_declare(b, *io);
-}
-
 enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
@@ -208,7 +190,7 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     }
     TRY(coerce_typmod(b, arg, to.type, to.typmod, CAST_EXPLICIT, out, err));
     if (to.domain == 0 && ((*out)->decl.domain != 0 || drops_modifier(*out, &to)))
-        relabel(b, to.typmod, out);
+        bind_relabel(b, to.typmod, out);
     if ((*out)->kind == BX_VAR && !type_is_record(to.type) && !b->opts->as_written) {
         *out = memcpy(arena_alloc(b->mem, sizeof **out), *out, sizeof **out);
         (*out)->typmod = to.typmod; /* varchar(5)::varchar has no limit */

@@ -242,13 +242,17 @@ static bool fold_rows(struct citext_notes *q, struct expr **left, struct expr **
 
 /* Operators */
 
-/* Returns the first operator that a comparison has become, or NULL. */
+/* Returns the operator that a comparison has become, or NULL. Of several, one of citext. */
 static const struct func *operator_of(const struct bx *e)
 {
     if (e->kind == BX_NOT)
         return operator_of(e->unary);
-    if (e->kind == BX_AND || e->kind == BX_OR)
-        return operator_of(e->list.items[0]);
+    for (size_t i = 0; (e->kind == BX_AND || e->kind == BX_OR) && i < e->list.n; i++) {
+        const struct func *op = operator_of(e->list.items[i]);
+
+        if (op != NULL && op->args[0] == TYPE_CITEXT)
+            return op;
+    }
     if (e->kind == BX_SUBQUERY)
         return e->subquery->n_left == 1 ? e->subquery->cmp[0] : NULL;
     return e->kind == BX_FUNC  ? e->func.func
@@ -301,7 +305,7 @@ static void qualify_in(struct citext_notes *q, struct expr *e)
     bool found = e->in.arg->kind != EXPR_ROW; /* values are cast to one type */
 
     for (size_t i = 0; i < all.n; i++)
-        all.items[i] = e->in.arg->kind == EXPR_ROW
+        all.items[i] = e->in.arg->kind == EXPR_ROW || type_of(q, all.items[i]) == TYPE_TEXT
                            ? comparison(q, e->in.arg, sign, all.items[i], &found)
                            : operation(q, e->in.arg, sign, all.items[i]);
     if (found)

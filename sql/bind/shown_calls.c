@@ -3,7 +3,6 @@
 #include "base/arena_array.h"
 #include "base/text.h"
 #include "sql/catalog/extension.h"
-#include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_rule.h"
 #include "sql/func/func_extension.h"
@@ -118,16 +117,40 @@ void show_call(const struct catalog *c, const struct search_path *path,
     }
 }
 
-struct bx *bx_with_name(struct binder *b, const char *name, struct bx *arg)
+struct bx *shown_argument(struct binder *b, const struct function_arg *parameter, const char *name,
+                          struct bx *arg)
 {
-    struct bx *named, *pair[] = {NULL, arg};
+    const struct function_type *t = &parameter->type;
+    struct bx *named, *pair[2];
 
+    if (arg->decl.domain != 0 && t->domain == 0 && !function_type_is_polymorphic(t->type) &&
+        !type_is_record(t->type))
+        bind_relabel(b, -1, &arg); /* or an overload for the domain would take the call */
     if (name == NULL)
         return arg;
+    pair[1] = arg;
     pair[0] = bx_const(b, (struct datum){.type = TYPE_TEXT, .s = bytes_str(name)}, arg->pos);
     named = bx_new(b, BX_FUNC, arg->type, arg->pos);
     named->func.func = &func_named_argument;
     named->func.args = ARENA_COPY(b->mem, pair, 2, 0);
     named->func.n = 2;
     return named;
+}
+
+void bind_relabel(struct binder *b, int32_t typmod, struct bx **io)
+{
+    static const struct cast as_it_is = {.relabel = true, .immutable = true};
+    struct bx *arg = *io;
+
+    if (!b->opts->as_written) {
+        arg->decl.domain = 0;
+        arg->decl.domain_items = false;
+        return;
+    }
+    *io = bx_new(b, BX_CAST, arg->type, arg->pos);
+    (*io)->cast.arg = arg;
+    (*io)->cast.cast = &as_it_is;
+    (*io)->cast.context = CAST_EXPLICIT;
+    (*io)->typmod = typmod;
+    bx_declare(b, *io);
 }

@@ -8,6 +8,8 @@
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/database_ancestry.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
 #include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/rights.h"
@@ -472,6 +474,26 @@ static enum status refuse_missing_database(const struct planning *p, struct err 
                     backup_time_text(ancestry.until[i], time));
 }
 
+/* A database that merely had the name may have been another tenant's. Its tables would bring their
+ * grants to PUBLIC along, and only CONNECT kept others from using those. */
+static enum status check_same_tenant(const struct planning *p, struct err *err)
+{
+    const struct ancestry ancestry = ancestry_of(p);
+    uint32_t was = rights_database(p->then).owner, is = rights_database(p->now).owner;
+
+    for (size_t i = 0; i < ancestry.n; i++) {
+        if (ancestry.ids[i] == p->request.source_database)
+            return ST_OK;
+    }
+    if (!p->request.same_cluster || was == is || roles_is_superuser(p->now, is))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "at that time, \"%s\" was another database, which belonged to role \"%s\"",
+                  planning_database_name(p), roles_name(p->then, NULL, was));
+    return err_hint(err, "Choose another time, or restore that database under a new name. To take "
+                         "its tables all the same, first give today's database to a superuser.");
+}
+
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
@@ -499,6 +521,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
                       "cannot restore tables into a database with another encoding");
         return err_hint(err, "Restore the whole database under a new name, and copy the rows.");
     }
+    st = r->kind != RESTORE_DATABASE ? check_same_tenant(p, err) : ST_OK;
 out:
     return st;
 }
