@@ -511,6 +511,19 @@ static bool is_one_of(const uint32_t *roles, size_t n, uint32_t role)
     return false;
 }
 
+/* As in REVOKE, a grant is for its grantor or the owner to take back. Warns otherwise. */
+static bool may_revoke(const struct change *c, const struct object *o, const struct acl_item *a)
+{
+    const struct object *table = column_of(o, 0) ? catalog_object_by_id(c->catalog, o->schema) : o;
+
+    if (o->kind == OBJECT_DEFAULTS || rights_owns(c->catalog, role_of(c), table) ||
+        roles_has_rights_of(c->catalog, role_of(c), a->grantor))
+        return true;
+    ddl_notice(c->env, SQLSTATE_PRIVILEGE_NOT_REVOKED, "WARNING",
+               "no privileges could be revoked for \"%s\"", table->name);
+    return false;
+}
+
 /* Their rights on what is left, and those that they have given. All roles at once: an object is
  * written only once. */
 static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n, struct err *err)
@@ -534,10 +547,12 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
         if (now == NULL)
             continue;
         l = list_of(c, &o);
-        for (size_t k = 0; k < l.n; k++)
-            if ((l.items[k].grantee != kept && is_one_of(roles, n, l.items[k].grantee)) ||
-                (l.items[k].grantor != kept && is_one_of(roles, n, l.items[k].grantor)))
-                l.items[k].rights = 0;
+        for (struct acl_item *a = l.items; a < l.items + l.n; a++) {
+            if (((a->grantee != kept && is_one_of(roles, n, a->grantee)) ||
+                 (a->grantor != kept && is_one_of(roles, n, a->grantor))) &&
+                may_revoke(c, &o, a))
+                a->rights = 0;
+        }
         forget_empty(&l);
         st = put_list(c, o.table != NULL ? &o : now, &l, err); /* it finds a table's latest copy */
     }

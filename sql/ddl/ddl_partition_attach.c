@@ -4,7 +4,6 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/protection.h"
 #include "sql/ddl/ddl_ask.h"
-#include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/reject.h"
@@ -118,16 +117,6 @@ static bool key_runs_code(const struct catalog *c, const struct table *t)
     return refs_run_code(c, refs_of_part(refs_of(c, catalog_object_by_id(c, t->id)), PART_KEY, 0));
 }
 
-static enum status check_no_cycle(const struct change *c, const struct table *parent,
-                                  const struct table *t, struct err *err)
-{
-    struct table attached = *t;
-    const struct object o = object_of_table(&attached);
-
-    attached.partition_of = parent->id;
-    return ddl_check_creation_cycle(c, &o, err);
-}
-
 static enum status attach(struct change *c, const struct table *parent, const struct object *o,
                           const struct partition_for *bound, struct err *err)
 {
@@ -147,7 +136,6 @@ static enum status attach(struct change *c, const struct table *parent, const st
             TRY(check_owner_below(c, t, err));
     }
     TRY(check_shape(c, parent, t, err));
-    TRY(check_no_cycle(c, parent, t, err));
     TRY(ddl_add_member(c, parent, t, bound, err));
     c->defers_foreign_keys = refers_to_own_tree(c->catalog, parent);
     TRY(ddl_inherit_tree(c, ddl_latest(c, t), ddl_latest(c, parent), 0, err));

@@ -223,6 +223,7 @@ enum status ddl_set_row_security(struct change *c, struct table *t, enum row_sec
 static enum status drop_roles(struct change *c, const struct object *o,
                               const struct row_policy *dropped, struct err *err)
 {
+    const struct object *table = catalog_object_by_id(c->catalog, o->schema);
     struct row_policy p = *o->policy;
     uint32_t *left = arena_alloc(c->mem, p.n_roles * sizeof *left);
 
@@ -234,6 +235,13 @@ static enum status drop_roles(struct change *c, const struct object *o,
     }
     if (p.n_roles == o->policy->n_roles)
         return ST_OK;
+    /* Otherwise a role could free itself from a restrictive policy. */
+    if (!ddl_is_free(c) && ddl_check_owner(c, table, NULL) != ST_OK) {
+        ddl_notice(c->env, SQLSTATE_PRIVILEGE_NOT_REVOKED, "WARNING",
+                   "no role could be removed from policy \"%s\" for table \"%s\"",
+                   row_policy_name(o), table->name);
+        return ST_OK;
+    }
     return p.n_roles == 0 ? ddl_drop_objects(c, &o, 1, false, err) : put_policy(c, *o, &p, err);
 }
 
