@@ -477,7 +477,7 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
     if (st == ST_OK)
         st = ddl_check_default_cycle(c, o, err);
     if (st == ST_OK)
-        st = ddl_check_creation_cycle(c, o, err);
+        st = ddl_check_generated_cycle(c, o, err);
     if (st == ST_OK && o->kind == OBJECT_SCHEMA)
         st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)

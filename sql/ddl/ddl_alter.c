@@ -188,7 +188,7 @@ static enum status add_column(struct alter *a, const struct alter_action *x, str
     TRY(ddl_add_column(&a->b, x->column, err));
     TRY(ddl_add_values(&a->b, x->column, err));
     changed = object_of_table(t);
-    TRY(ddl_check_creation_cycle(a->b.c, &changed, err));
+    TRY(ddl_check_generated_cycle(a->b.c, &changed, err));
     a->rewrite |= c->generated_sql != NULL;
     TRY(fill_column(a, c, err));
     TRY(ddl_add_column_checks(&a->b, x->column, err));

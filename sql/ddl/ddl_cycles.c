@@ -113,57 +113,46 @@ static bool needs_itself(struct pending_version *p, const struct object *domain)
     return is_needed;
 }
 
-/* A dump can postpone none of these, nor give their objects a stand-in. */
-static bool is_rigid(const struct object *o, const struct ref *r)
-{
-    if (o->function != NULL)
-        return r->part == PART_OBJECT && r->form != REF_TYPE;
-    return o->table != NULL &&
-           (r->part == PART_GENERATED || r->part == PART_KEY || r->part == PART_QUERY);
-}
-
-/* The search visits an object twice at most: before and after it has passed a rigid reference. */
-#define PAST_RIGID (UINT64_C(1) << 32)
+/* The search visits an object twice at most: before and after it has passed a generated column. */
+#define PAST_GENERATED (UINT64_C(1) << 32)
 
 static void add_early_needs(struct pending_version *p, const struct object *o, uint64_t passed,
                             struct uses *io)
 {
     const struct refs all = refs_with(p, o);
 
-    if (o->table != NULL && o->table->partition_of != 0)
-        uses_add(io, passed | o->table->partition_of);
     for (const struct ref *r = all.items; r < all.items + all.n; r++) {
         const struct object *target = ref_target(p->c->catalog, o, r);
         /* CREATE TABLE knows the table's own columns and its name. */
         bool is_own =
             o->table != NULL && r->id == o->id && (r->form == REF_OBJECT || r->form == REF_OID);
 
-        if (target != NULL && !is_own && (is_needed_at_once(o, r) || r->part == PART_COLUMN))
-            uses_add(io, (is_rigid(o, r) ? PAST_RIGID : passed) | target->id);
+        if (target != NULL && !is_own && is_needed_at_once(o, r))
+            uses_add(io, (r->part == PART_GENERATED ? PAST_GENERATED : passed) | target->id);
     }
 }
 
-static bool is_in_rigid_cycle(struct pending_version *p, const struct object *o)
+static bool is_in_generated_cycle(struct pending_version *p, const struct object *o)
 {
     struct uses found = {.lists = true};
     bool is_in;
 
     add_early_needs(p, o, 0, &found);
-    for (size_t at = 0; at < found.n && !uses_has(&found, PAST_RIGID | o->id); at++) {
+    for (size_t at = 0; at < found.n && !uses_has(&found, PAST_GENERATED | o->id); at++) {
         const struct object *next = catalog_object_by_id(p->c->catalog, (uint32_t)found.rows[at]);
 
         if (next != NULL && next->id != o->id)
-            add_early_needs(p, next, found.rows[at] & PAST_RIGID, &found);
+            add_early_needs(p, next, found.rows[at] & PAST_GENERATED, &found);
     }
-    is_in = uses_has(&found, PAST_RIGID | o->id);
+    is_in = uses_has(&found, PAST_GENERATED | o->id);
     uses_fini(&found);
     return is_in;
 }
 
 /* Nothing needs a new object yet. A cycle that an earlier release has accepted may stay, and a
  * restore takes it too. */
-enum status ddl_check_creation_cycle(const struct change *c, const struct object *o,
-                                     struct err *err)
+enum status ddl_check_generated_cycle(const struct change *c, const struct object *o,
+                                      struct err *err)
 {
     struct pending_version before = {.c = c}, after = {.c = c, .object = o};
     const struct object *was;
@@ -175,14 +164,15 @@ enum status ddl_check_creation_cycle(const struct change *c, const struct object
     watching = ddl_begin_search(c);
     was = catalog_object_by_id(c->catalog, o->id);
     closes_cycle = was != NULL && !schema_is_staged(c->catalog, o->schema) &&
-                   is_in_rigid_cycle(&after, o) && !is_in_rigid_cycle(&before, was);
+                   is_in_generated_cycle(&after, o) && !is_in_generated_cycle(&before, was);
     ddl_end_search(c, watching);
     if (!closes_cycle)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
-                  "%s \"%s\" cannot depend on itself", object_noun(o), o->name);
-    return err_detail(err, "A generated column, a partition key, a materialized view or a "
-                           "parameter's default would lead back to it, so it could not be dumped.");
+                  "a generated column cannot depend on the row type or an index of its table");
+    return err_detail(
+        err, "It would lead back to %s \"%s\", so its table could not be restored or dumped.",
+        object_noun(o), o->name);
 }
 
 /* As above, old cycles may stay. */

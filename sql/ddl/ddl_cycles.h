@@ -10,10 +10,10 @@
 /* Does the generated column need something that can be created only after its table? */
 bool generated_needs_own_table(const struct catalog *c, const struct table *t, size_t column,
                                struct arena *mem);
-/* Call it before the change stores a new version of an object. 42P17 if the object would have to
- * exist before a dump could create it. */
-enum status ddl_check_creation_cycle(const struct change *c, const struct object *o,
-                                     struct err *err) MRD_CHECKED;
+/* Call it before the change stores a new version of an object. 42P17 if that would make a
+ * generated column need its own table. */
+enum status ddl_check_generated_cycle(const struct change *c, const struct object *o,
+                                      struct err *err) MRD_CHECKED;
 /* Call it once the change has stored the domain or function. 42P17 if binding its checks, or the
  * defaults of its parameters, would never end. */
 enum status ddl_check_binding_cycle(const struct change *c, const struct object *o,

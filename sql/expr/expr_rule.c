@@ -160,6 +160,11 @@ static const struct bx *without_base_cast(const struct bx *arg)
     return type_info(arg->cast.arg->type)->category == 'S' ? arg->cast.arg : arg;
 }
 
+static bool changes_type(const struct bx *e)
+{
+    return e->kind == BX_CAST && e->cast.arg->type != e->type;
+}
+
 /* With a cast just below it is one cast to a type with a modifier. */
 static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
 {
@@ -181,7 +186,7 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
     else if (repeats_cast(e))
         print(p, arg, false);
     else
-        print_cast_to(p, e, arg->kind == BX_CAST ? arg->cast.arg : arg, e->type, e->typmod);
+        print_cast_to(p, e, changes_type(arg) ? arg->cast.arg : arg, e->type, e->typmod);
 }
 
 /* An extension's operator may need its schema. Without it, PostgreSQL would not find it. */
@@ -215,6 +220,8 @@ static void print_call(struct printer *p, const struct bx *e)
 
     if (strncmp(name, "_pg_", 4) == 0 && e->func.func->id == 0)
         put(p, "information_schema.");
+    else if (bx_is_meridians_call(e, p->mem))
+        put(p, "meridian.");
     if (bx_is_keyword_call(e)) {
         for (; *name != '\0'; name++)
             buf_put_u8(p->text.buf, (uint8_t)toupper(*name));

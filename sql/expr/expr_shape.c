@@ -162,3 +162,15 @@ bool bx_is_keyword_call(const struct bx *e)
             return true;
     return false;
 }
+
+bool bx_is_meridians_call(const struct bx *e, struct arena *mem)
+{
+    enum sql_type *types = arena_alloc(mem, (e->func.n + 1) * sizeof *types);
+    const struct func *f = e->func.func, *found;
+
+    for (size_t i = 0; i < e->func.n; i++)
+        types[i] = e->func.args[i]->type;
+    return f->id == 0 &&
+           func_resolve("meridian", f->name, types, e->func.n, 0, &found, NULL) == ST_OK &&
+           found == f;
+}

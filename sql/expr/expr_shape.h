@@ -21,6 +21,8 @@ bool name_is_sign(const char *name);
 bool bx_is_subscript(const struct bx *e);
 /* Is the BX_FUNC a word of the grammar? Most of these are written without parentheses. */
 bool bx_is_keyword_call(const struct bx *e);
+/* Does the BX_FUNC call a built-in function of the schema "meridian"? */
+bool bx_is_meridians_call(const struct bx *e, struct arena *mem);
 /* Returns the operand without an implicit cast that PostgreSQL would not need. */
 const struct bx *bx_shown_operand(const struct bx *e);
 enum shape bx_shape(const struct bx *e);

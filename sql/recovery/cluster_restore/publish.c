@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/catalog/sequence.h"
+#include "sql/catalog/sequence_blocks.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
 #include "txn/admin/protection.h"
 #include "txn/admin/version.h"
@@ -50,7 +51,21 @@ out:
     return st;
 }
 
-/* A sequence that has fewer values left stops at its bound. */
+/* A sequence that has fewer values left stops at its bound. That of txid_current() has no row
+ * before its first use. */
+static enum status skip_values(struct publishing *p, const struct object *o, struct err *err)
+{
+    struct sequence_state position = {.last = o->sequence->start};
+    struct sequence_range skipped;
+    enum status st = sequence_get(p->txn, o->id, TXN_LOCK_EXCLUSIVE, &position, err);
+
+    if (st != ST_OK && (st != ST_NOTFOUND || o != &sequence_of_txns))
+        return st;
+    if (sequence_take(o, &position, (int64_t)p->state.skip_sequences, &skipped, NULL) != ST_OK)
+        return ST_OK;
+    return sequence_put(p->txn, o->id, &position, err);
+}
+
 static enum status skip_sequences(struct publishing *p, struct err *err)
 {
     struct txn_schema_lease lease;
@@ -59,16 +74,10 @@ static enum status skip_sequences(struct publishing *p, struct err *err)
 
     TRY(catalog_cache_current(p->c->r->o.cache, &p->c->how, &lease, &c, err));
     for (size_t i = 0; i < c->n_objects; i++) {
-        const struct object *o = &c->objects[i];
-        struct sequence_state position;
-        struct sequence_range skipped;
-
-        if (o->sequence == NULL)
-            continue;
-        TRY(sequence_get(p->txn, o->id, TXN_LOCK_EXCLUSIVE, &position, err));
-        if (sequence_take(o, &position, (int64_t)p->state.skip_sequences, &skipped, NULL) == ST_OK)
-            TRY(sequence_put(p->txn, o->id, &position, err));
+        if (c->objects[i].sequence != NULL)
+            TRY(skip_values(p, &c->objects[i], err));
     }
+    st = skip_values(p, &sequence_of_txns, err);
 out:
     catalog_unref(c);
     if (st == ST_NOTFOUND)

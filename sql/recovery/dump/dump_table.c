@@ -372,14 +372,24 @@ static bool names_index(const struct catalog *c, const struct object *function)
     return false;
 }
 
+/* Each partition computes its part of an index as its own owner. */
+static bool owners_may_execute(const struct dumper *d, const struct table *t,
+                               const struct object *function)
+{
+    bool may = d->o->may_execute(d->o->arg, roles_owner_of(d->catalog, t, NULL).role, function);
+
+    for (size_t i = 0; may && t->partitioning != NULL && i < t->partitioning->n; i++)
+        may = owners_may_execute(
+            d, catalog_table_by_id(d->catalog, t->partitioning->items[i].table), function);
+    return may;
+}
+
 static bool any_may_fail(const struct dumper *d, const struct object *table,
                          const struct routine *called)
 {
-    uint32_t owner = roles_owner_of(d->catalog, table->table, NULL).role;
-
     for (; called != NULL; called = called->next) {
         if (called->value == NULL || names_index(d->catalog, called->object) ||
-            (d->o->may_execute != NULL && !d->o->may_execute(d->o->arg, owner, called->object)))
+            (d->o->may_execute != NULL && !owners_may_execute(d, table->table, called->object)))
             return true;
     }
     return false;
