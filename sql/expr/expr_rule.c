@@ -386,8 +386,8 @@ static void print_func(struct printer *p, const struct bx *e)
         put_name(p, e->func.args[0]->konst.s);
         put(p, " => ");
         print(p, e->func.args[1], true);
-    } else if (e->func.func->id == 0 && e->typmod >= 0 && strcmp(name, "bit") == 0) {
-        open(p); /* a cast of a number */
+    } else if (bx_shape(e) == SHAPE_CAST) {
+        open(p);
         print_inside(p, e->func.args[0], e, true);
         close(p);
         put_type(p, e->type, e->typmod);

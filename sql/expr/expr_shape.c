@@ -37,6 +37,8 @@ enum shape bx_shape(const struct bx *e)
     case BX_TYPMOD:
         return SHAPE_CAST;
     case BX_FUNC:
+        if (e->func.func->id == 0 && e->typmod >= 0 && strcmp(e->func.func->name, "bit") == 0)
+            return SHAPE_CAST; /* of a number */
         return name_is_sign(e->func.func->name) && e->func.func != &func_array_of &&
                        !bx_is_subscript(e)
                    ? SHAPE_OPERATOR

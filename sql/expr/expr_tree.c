@@ -262,6 +262,17 @@ static bool is_negation(const struct bx *e, const struct bx *of, enum sameness h
            same_tree(e->func.args[1], of->func.args[1], how);
 }
 
+/* A cast to a domain is printed with the modifier of its base type, which it then applies again. */
+static const struct bx *without_repetition(const struct bx *e)
+{
+    const struct bx *arg = e->kind == BX_TYPMOD ? e->typmodded.arg : NULL;
+
+    return arg != NULL && arg->kind == BX_TYPMOD && e->typmodded.domain == NULL &&
+                   arg->typmodded.domain == NULL && arg->typmod == e->typmod
+               ? arg
+               : e;
+}
+
 /* A restored index has the printed form of its expression, and must still match the queries. */
 static bool is_printed_as(const struct bx *written, const struct bx *printed, enum sameness how)
 {
@@ -276,6 +287,8 @@ static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how)
 {
     struct children ca = {.n = 0}, cb = {.n = 0};
 
+    a = without_repetition(a);
+    b = without_repetition(b);
     if (a == b)
         return true;
     if (a->kind != b->kind)
