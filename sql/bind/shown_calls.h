@@ -1,4 +1,4 @@
-/* shown_calls.h - keeps a printed call from meaning another overload when it is read again. Pure. */
+/* shown_calls.h - keeps a printed call from meaning another overload when it is read. Pure. */
 #ifndef MRD_SQL_BIND_SHOWN_CALLS_H
 #define MRD_SQL_BIND_SHOWN_CALLS_H
 

@@ -107,7 +107,8 @@ static bool is_fixed(void *arg, struct bx **e)
 }
 
 /* An array would compute the items after the first match too, and those may fail for that row. Nor
- * would a query's IN match it. If the argument is an array itself, ANY would compare it with the items of the items. */
+ * would a query's IN match it. If the argument is an array itself, ANY would compare it with the
+ * items of the items. */
 bool in_list_is_like_array(const struct bx *e)
 {
     for (size_t i = 0; i < e->in.n; i++) {
