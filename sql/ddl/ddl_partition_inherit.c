@@ -43,8 +43,8 @@ bool ddl_index_matches(const struct change *c, const struct table *t, const stru
                 ix->exclusion == NULL && ix->unique == want->unique &&
                 ix->deferrable == want->deferrable && ix->deferred == want->deferred &&
                 ix->nulls_same == want->nulls_same && ix->partial == want->partial &&
-                ix->constraint == want->constraint &&
-                (want == table_primary_key(parent)) == (ix == table_primary_key(t));
+                (!want->constraint || ix->constraint) &&
+                (want != table_primary_key(parent) || ix == table_primary_key(t));
 
     for (size_t i = 0; same && i < ix->n_parts + ix->n_included; i++)
         same = (i >= ix->n_parts ||
@@ -63,7 +63,10 @@ static enum status inherit_index(struct building *b, const struct table *parent,
     for (size_t i = 0; own == NULL && i < b->t->n_indexes; i++) {
         struct index *ix = &b->indexes[i];
 
+        /* A constraint is not taken unasked, since it would be dropped with the parent's index. */
         if (ix->parent_link == 0 && ix->state == INDEX_PUBLIC &&
+            ix->constraint == wanted->constraint &&
+            (ix == table_primary_key(b->t)) == (wanted == table_primary_key(parent)) &&
             ddl_index_matches(b->c, b->t, ix, parent, wanted))
             own = ix;
     }

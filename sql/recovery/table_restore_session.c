@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/arena_array.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
@@ -103,6 +104,14 @@ struct ddl_env restore_change_env(const struct restore_run *run)
     return env;
 }
 
+static bool meets_original_type(const struct err *err)
+{
+    if (strcmp(err->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0)
+        return strstr(err->msg + strcspn(err->msg, "(:"), RESTORE_STAGING_PREFIX) != NULL;
+    return strcmp(err->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0 &&
+           strstr(err->detail, "types: " RESTORE_STAGING_PREFIX) != NULL;
+}
+
 static enum status run_sql(struct restore_run *run, const char *sql, const struct sql_sink *sink,
                            struct err *err)
 {
@@ -116,6 +125,10 @@ static enum status run_sql(struct restore_run *run, const char *sql, const struc
     /* A job stores no context. The detail of a limit says less than the statement does. */
     if (err->detail[0] == '\0' || strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0)
         (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
+    if (run->request.n_schemas > 0 && meets_original_type(err))
+        (void)err_hint(err,
+                       "A restored type is a new one, which objects in other schemas do not take. "
+                       "Restore those schemas too, or leave this object out WITH (skip = ...).");
     return st;
 }
 
