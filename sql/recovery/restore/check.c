@@ -463,6 +463,8 @@ static enum status check_partitions(const struct restore_check *c, size_t i, str
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "partitioned table \"%s\" cannot be restored without its partition %s",
                       t->name, check_shown(c, catalog_object_by_id(c->then->catalog, id)));
+        if (r->new_name[0] != '\0')
+            return err_hint(err, "Copy its partitions one by one, or its whole schema.");
         return err_hint(err,
                         "Add WITH (dependents), list all its partitions in the same statement, "
                         "or restore its schema under another name.");
