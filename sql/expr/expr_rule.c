@@ -643,7 +643,7 @@ static void print_agg_order(struct printer *p, const struct bx_agg *a, const cha
 {
     for (size_t i = 0; i < a->ast->func.order_by.n; i++) {
         put(p, i == 0 ? before : ", ");
-        print(p, a->order[i].key, true);
+        print(p, agg_shown_key(a, i), true);
         put(p, a->order[i].desc ? " DESC" : "");
         if (a->order[i].nulls_first != a->order[i].desc)
             put(p, a->order[i].nulls_first ? " NULLS FIRST" : " NULLS LAST");

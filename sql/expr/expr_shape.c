@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "sql/expr/expr_match.h"
 #include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
 
@@ -176,4 +177,16 @@ bool bx_is_meridians_call(const struct bx *e, struct arena *mem)
     return f->id == 0 &&
            func_resolve("meridian", f->name, types, e->func.n, 0, &found, NULL) == ST_OK &&
            found == f;
+}
+
+const struct bx *agg_shown_key(const struct bx_agg *a, size_t i)
+{
+    for (size_t k = 0; a->distinct && k < a->n_args; k++) {
+        const struct bx *arg = a->args[k];
+
+        if (arg->kind == BX_CAST && arg->cast.context != CAST_EXPLICIT &&
+            bx_matches(a->order[i].key, arg->cast.arg))
+            return arg;
+    }
+    return a->order[i].key;
 }

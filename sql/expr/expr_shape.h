@@ -28,6 +28,8 @@ const struct bx *bx_shown_operand(const struct bx *e);
 enum shape bx_shape(const struct bx *e);
 /* Returns whether `e` can stand inside `around` without parentheses. */
 bool bx_stands_alone(const struct bx *e, const struct bx *around);
+/* Returns sort key i. Under DISTINCT it must be an argument as printed, with its implicit cast. */
+const struct bx *agg_shown_key(const struct bx_agg *a, size_t i);
 /* Does the BX_IN mean the same as "= ANY (ARRAY[...])"? */
 bool in_list_is_like_array(const struct bx *e);
 /* Are its argument and all its items cast from one type, so that the array can be cast instead? */
