@@ -222,6 +222,11 @@ void backup_reader_close(struct backup_reader *r)
     free(r);
 }
 
+void backup_reader_set_deadline(struct backup_reader *r, int64_t mono_ns)
+{
+    r->deadline_mono_ns = mono_ns;
+}
+
 tstamp backup_reader_time(const struct backup_reader *r)
 {
     return r->to;

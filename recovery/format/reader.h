@@ -39,6 +39,8 @@ enum status backup_reader_open_chain(const struct backup_folder *folder,
 /* Its scans must be closed first. */
 void backup_reader_close(struct backup_reader *r);
 
+/* From this monotonic time on, its scans fail with 57014. 0, the default, is never. */
+void backup_reader_set_deadline(struct backup_reader *r, int64_t mono_ns);
 /* The timestamp that it reads at, or up to. */
 tstamp backup_reader_time(const struct backup_reader *r);
 /* The chain's manifests, oldest first. They live as long as the reader. */

@@ -37,6 +37,7 @@ struct backup_reader {
     struct backup_dead_span *dead; /* as backup_reader_dead() returns them */
     size_t n_dead;
     struct reader_cache *cache;
+    int64_t deadline_mono_ns;
     size_t scan_buffers; /* BACKUP_SCAN_BUFFERS; tests lower it */
 };
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/heap.h"
 #include "base/mutant.h"
 #include "recovery/destination/destination_int.h"
@@ -179,6 +180,9 @@ static enum status step(struct backup_scan *s, struct cursor *c, struct err *err
     enum status st;
 
     TRY(destination_check_cancel(s->reader->folder.cancel, err));
+    if (s->reader->deadline_mono_ns != 0 && mono_now() > s->reader->deadline_mono_ns)
+        return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
+                       "canceling statement due to statement timeout");
     if (s->o.region == NULL || strcmp(s->o.region, piece->file->region) == 0)
         TRY(reader_cache_index(s->reader->cache, piece, &index, err));
     if (index != NULL && find_block(s, c, span, index)) {

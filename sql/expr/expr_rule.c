@@ -362,12 +362,17 @@ static void print_operator(struct printer *p, const struct bx *e, const char *si
         print_binary(p, e, e->func.args[0], sign, e->func.args[1]);
         return;
     }
-    if (e->func.args[0]->type == TYPE_BYTEA) /* there is no like_escape() for it */
-        fail(p);
     open(p);
     print_inside(p, e->func.args[0], e, true);
-    buf_printf(p->text.buf, " %s like_escape(", sign);
-    print_list(p, e->func.args + 1, 2);
+    if (e->func.args[0]->type == TYPE_BYTEA) { /* there is no like_escape() for it */
+        put(p, sign[0] == '!' ? " NOT LIKE (" : " LIKE (");
+        print(p, e->func.args[1], true);
+        put(p, ") ESCAPE (");
+        print(p, e->func.args[2], true);
+    } else {
+        buf_printf(p->text.buf, " %s like_escape(", sign);
+        print_list(p, e->func.args + 1, 2);
+    }
     put(p, ")");
     close(p);
 }

@@ -35,7 +35,7 @@ static enum status open_as_it_was(struct sql_database *db, const struct restore_
                           &folder.destination, err));
     st = r->latest ? restore_source_latest(&folder, r->partial ? SALVAGED_ALL : SALVAGED_CONSISTENT,
                                            out, err)
-                   : restore_source_backup(&folder, r->ts, out, err);
+                   : restore_source_backup(&folder, r->ts, how->deadline_mono_ns, out, err);
 out:
     return st;
 }

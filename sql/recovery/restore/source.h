@@ -67,7 +67,8 @@ enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struc
 
 /* The backups at ts, or at BACKUP_NEWEST. The folder is copied; what it points to is borrowed. */
 enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
-                                  struct restore_source **out, struct err *err) MRD_CHECKED;
+                                  int64_t deadline_mono_ns, struct restore_source **out,
+                                  struct err *err) MRD_CHECKED;
 /* The newest backups, with the later rows that `meridian recover export` has salvaged. */
 enum salvaged_rows {
     SALVAGED_CONSISTENT, /* each table at the newest time that all of its tablets have */

@@ -220,11 +220,15 @@ static enum status finish_open(struct backups_source *b_take, enum status st,
 }
 
 enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
-                                  struct restore_source **out, struct err *err)
+                                  int64_t deadline_mono_ns, struct restore_source **out,
+                                  struct err *err)
 {
     struct backups_source *b = source_new(folder);
+    enum status st = backup_reader_open(&b->folder, ts, &b->reader, err);
 
-    return finish_open(b, backup_reader_open(&b->folder, ts, &b->reader, err), out, err);
+    if (st == ST_OK) /* reading the catalog from a long chain can take many seconds */
+        backup_reader_set_deadline(b->reader, deadline_mono_ns);
+    return finish_open(b, st, out, err);
 }
 
 enum status restore_source_latest(const struct backup_folder *folder, enum salvaged_rows rows,

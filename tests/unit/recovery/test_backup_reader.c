@@ -167,6 +167,27 @@ static void reader_of_a_deleted_backup_is_told_to_retry(void **state)
     model_fini(&m);
 }
 
+static void a_scan_stops_at_the_deadline(void **state)
+{
+    struct backup_record record;
+    struct backup_reader *r;
+    struct backup_scan *scan;
+    struct model m;
+    struct err err;
+
+    (void)state;
+    model_init(&m, 1, false);
+    model_backup(&m, 0, 100, false);
+    assert_ok(backup_reader_open(&m.folder, BACKUP_NEWEST, &r, &err));
+    backup_reader_set_deadline(r, 1);
+    scan = backup_scan_open(r, (struct key_span){0}, BACKUP_SCAN_LIVE);
+    assert_int_equal(backup_scan_next(scan, &record, &err), ST_REJECT);
+    assert_string_equal(err.sqlstate, SQLSTATE_QUERY_CANCELED);
+    backup_scan_close(scan);
+    backup_reader_close(r);
+    model_fini(&m);
+}
+
 static void parts_cover_the_span_and_need_only_their_region(void **state)
 {
     struct backup_reader *r;
@@ -352,6 +373,7 @@ int main(void)
         cmocka_unit_test(reader_at_random_timestamps_equals_the_model),
         cmocka_unit_test(merged_backups_restore_every_timestamp),
         cmocka_unit_test(reader_of_a_deleted_backup_is_told_to_retry),
+        cmocka_unit_test(a_scan_stops_at_the_deadline),
         cmocka_unit_test(parts_cover_the_span_and_need_only_their_region),
         cmocka_unit_test(salvaged_versions_are_read_only_on_request),
         cmocka_unit_test(longest_keys_and_values_survive_a_merge),
