@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "base/arena_array.h"
-#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
@@ -104,12 +103,20 @@ struct ddl_env restore_change_env(const struct restore_run *run)
     return env;
 }
 
-static bool meets_original_type(const struct err *err)
+/* May the error come from passing a restored type to an object of another schema? */
+static bool may_meet_original_type(const struct restore_run *run, const struct err *err)
 {
-    if (strcmp(err->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0)
-        return strstr(err->msg + strcspn(err->msg, "(:"), RESTORE_STAGING_PREFIX) != NULL;
-    return strcmp(err->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0 &&
-           strstr(err->detail, "types: " RESTORE_STAGING_PREFIX) != NULL;
+    if (run->request.n_schemas == 0 || run->then == NULL ||
+        (strcmp(err->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) != 0 &&
+         strcmp(err->sqlstate, SQLSTATE_DATATYPE_MISMATCH) != 0))
+        return false;
+    for (size_t i = 0; i < run->then->n_objects; i++) {
+        const struct object *o = &run->then->objects[i];
+
+        if (object_is_type(o) && restore_has_schema(&run->request, o->schema))
+            return true;
+    }
+    return false;
 }
 
 static enum status run_sql(struct restore_run *run, const char *sql, const struct sql_sink *sink,
@@ -125,7 +132,7 @@ static enum status run_sql(struct restore_run *run, const char *sql, const struc
     /* A job stores no context. The detail of a limit says less than the statement does. */
     if (err->detail[0] == '\0' || strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0)
         (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
-    if (run->request.n_schemas > 0 && meets_original_type(err))
+    if (may_meet_original_type(run, err))
         (void)err_hint(err,
                        "A restored type is a new one, which objects in other schemas do not take. "
                        "Restore those schemas too, or leave this object out WITH (skip = ...).");
