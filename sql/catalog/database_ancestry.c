@@ -31,6 +31,13 @@ struct ancestry database_ancestry(const struct catalog *c, uint32_t database)
     return line;
 }
 
+uint32_t database_ancestry_root(const struct catalog *c, uint32_t database)
+{
+    const struct ancestry all = recorded(c, database, TSTAMP_MAX);
+
+    return all.ids[all.n - 1];
+}
+
 const char *database_ancestry_text(const struct catalog *source, uint32_t database, tstamp ts,
                                    struct arena *mem)
 {

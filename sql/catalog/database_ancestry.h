@@ -23,6 +23,8 @@ struct ancestry {
 /* Returns the database itself, and then those that it was restored from, newest first. The first
  * database is left out, because its id means another one in each database's catalog. */
 struct ancestry database_ancestry(const struct catalog *c, uint32_t database);
+/* Returns the oldest database that it remembers, which may be the first one, or else itself. */
+uint32_t database_ancestry_root(const struct catalog *c, uint32_t database);
 /* Returns the comment for a database that is restored from this one of the source, at `ts`. */
 const char *database_ancestry_text(const struct catalog *source, uint32_t database, tstamp ts,
                                    struct arena *mem);

@@ -229,3 +229,38 @@ struct heirs heirs_find(struct heir_search *s, const struct feeding *of)
     (void)add_heir(&f, catalog_object_by_id(s->later, of->sequence->id)); /* it is never refused */
     return f.found;
 }
+
+static bool add_to_scope(struct history_scope *io, uint32_t database)
+{
+    for (size_t i = 0; i < io->n_databases; i++) {
+        if (io->databases[i] == database)
+            return true;
+    }
+    if (io->n_databases == sizeof io->databases / sizeof io->databases[0])
+        return false;
+    io->databases[io->n_databases++] = database;
+    return true;
+}
+
+bool heir_search_scope(struct heir_search *s, uint32_t home, struct history_scope *out)
+{
+    const struct catalog *later = s->later;
+    uint32_t root = database_ancestry_root(s->then, home);
+    bool fits = true;
+
+    *out = (struct history_scope){{database_named_as(s, home)}, 1, 0};
+    if (!s->same_cluster)
+        return true;
+    (void)add_to_scope(out, home);
+    for (const struct object *o = later->objects; o < later->objects + later->n_objects; o++) {
+        if (o->kind == OBJECT_DATABASE && database_ancestry_root(later, o->id) == root)
+            fits &= add_to_scope(out, o->id);
+    }
+    for (const struct descendant *d = s->descendants; d < s->descendants + s->n_descendants; d++) {
+        const struct object *origin = catalog_object_by_id(s->then, d->origin);
+
+        if (origin != NULL && catalog_home(s->then, origin) == home)
+            fits &= add_to_scope(out, catalog_home(later, d->object));
+    }
+    return fits;
+}

@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_RECOVERY_RESTORE_HEIRS_H
 #define MRD_SQL_RECOVERY_RESTORE_HEIRS_H
 
+#include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/spec.h"
 
 struct fed_column {
@@ -53,5 +54,8 @@ struct heir_search heir_search_of(const struct catalog *then, struct catalog *la
                                   bool same_cluster, struct arena *mem);
 void heir_search_fini(struct heir_search *s);
 struct heirs heirs_find(struct heir_search *s, const struct feeding *of);
+/* Lists the databases of the later catalog in which a sequence of the source's database `home` can
+ * have heirs. Returns false if they are too many. */
+bool heir_search_scope(struct heir_search *s, uint32_t home, struct history_scope *out);
 
 #endif

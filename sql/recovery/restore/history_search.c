@@ -115,17 +115,19 @@ out:
     return st;
 }
 
-/* Finds the oldest version that has the same objects within the scope as the loaded one. */
-static enum status pass_others(struct walk *w, struct err *err)
+enum status restore_pass_others(struct txn_space *space, const struct txn_patience *how,
+                                const struct catalog *loaded, const struct history_scope *scope,
+                                tstamp *out_version, struct err *err)
 {
+    struct walk w = {space, how, loaded, *scope, {.lists = true}, .version = loaded->version};
     enum status st = ST_OK;
 
-    w->dropped_outside = (struct uses){.lists = true};
-    arena_init(&w->mem, 0);
-    while (st == ST_OK && w->version > 1)
-        st = pass_journal(w, err);
-    arena_fini(&w->mem);
-    uses_fini(&w->dropped_outside);
+    arena_init(&w.mem, 0);
+    while (st == ST_OK && w.version > 1)
+        st = pass_journal(&w, err);
+    arena_fini(&w.mem);
+    uses_fini(&w.dropped_outside);
+    *out_version = w.version;
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
@@ -138,15 +140,16 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
 
     TRY(restore_load_catalog(space, 0, how, &c, err));
     for (;;) {
-        struct walk w = {space, how, c, .scope = {{search->database}, 1}, .version = c->version};
+        struct history_scope scope = {{search->database}, 1, 0};
+        tstamp version;
 
         if (search->scope_from != NULL)
-            w.scope = search->scope_from(search->arg, c);
-        TRY(pass_others(&w, err));
-        TRY(w.version > 1 ? ST_OK : ST_NOTFOUND);
-        TRY(restore_load_catalog(space, w.version - 1, how, &c, err));
+            scope = search->scope_from(search->arg, c);
+        TRY(restore_pass_others(space, how, c, &scope, &version, err));
+        TRY(version > 1 ? ST_OK : ST_NOTFOUND);
+        TRY(restore_load_catalog(space, version - 1, how, &c, err));
         if (search->matches(search->arg, c)) {
-            *out_ts = w.version - 1;
+            *out_ts = version - 1;
             break;
         }
     }

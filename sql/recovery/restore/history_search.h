@@ -24,6 +24,10 @@ struct history_search {
     void *arg;
 };
 
+/* Finds the oldest version that has the same objects within the scope as the loaded one. */
+enum status restore_pass_others(struct txn_space *space, const struct txn_patience *how,
+                                const struct catalog *loaded, const struct history_scope *scope,
+                                tstamp *out_version, struct err *err) MRD_CHECKED;
 /* Finds the newest timestamp of the retained history whose catalog matches, looking only at the
  * moments just before schema changes. ST_NOTFOUND, with no error set, if there is none. */
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,

@@ -264,15 +264,30 @@ out:
     return st;
 }
 
-static void doubt_incomplete(struct later_positions *all)
+/* Finds the moment before the last schema change that can concern an heir. */
+static enum status find_earlier(const struct later_positions *p, const struct restore_spec *r,
+                                const struct step *s, tstamp *out, struct err *err)
 {
-    for (struct later_position *p = all->items; p < all->items + all->n; p++) {
-        if (!p->is_complete)
-            p->doubt = "there were too many schema changes since";
+    struct heir_search search;
+    struct history_scope scope;
+    tstamp version = s->at->all->version;
+    struct arena mem;
+    enum status st = ST_OK;
+
+    arena_init(&mem, 0);
+    search = heir_search_of(p->all, s->at->all, s->same_cluster, &mem);
+    if (heir_search_scope(&search, r->source_database, &scope)) {
+        scope.stop = r->ts;
+        st = restore_pass_others(s->past.space, s->past.how, s->at->all, &scope, &version, err);
     }
+    heir_search_fini(&search);
+    arena_fini(&mem);
+    *out = version - 1;
+    return st;
 }
 
-/* WITH (replace) may undo a RESTART IDENTITY, so it looks before every schema change. */
+/* An heir may have come and gone while the sequence itself stayed as it was, and WITH (replace) may
+ * undo a RESTART IDENTITY. So only the walk for a copy ends once it has seen the sequences. */
 static enum status note_schema_changes(struct later_positions *p, const struct restore_spec *r,
                                        struct txn_space *space, const struct txn_patience *how,
                                        struct err *err)
@@ -286,14 +301,14 @@ static enum status note_schema_changes(struct later_positions *p, const struct r
     for (int i = 0; p->n > 0; i++) {
         TRY(restore_source_history(space, ts, how, &s.at, err));
         TRY(note_all(p, &s, err));
-        if ((r->same_cluster && !mark_complete(p, s.at) && !s.reads_all) ||
-            s.at->all->version <= r->ts)
+        if ((r->same_cluster && !mark_complete(p, s.at) && r->inert) || s.at->all->version <= r->ts)
             break;
         if (i == SCHEMA_CHANGES_MAX) {
-            doubt_incomplete(p);
+            for (size_t k = 0; k < p->n; k++)
+                p->items[k].doubt = "there were too many schema changes since";
             break;
         }
-        ts = s.at->all->version - 1;
+        TRY(find_earlier(p, r, &s, &ts, err));
         catalog_unref(s.next);
         s.next = catalog_ref(s.at->all);
         restore_source_close(s.at);
