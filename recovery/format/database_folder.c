@@ -201,16 +201,12 @@ out:
 static enum status raise_to_time_in(struct backup_folder folder, uint32_t database, tstamp until,
                                     struct arena *mem, tstamp *io, struct err *err)
 {
-    struct backup_listing l;
+    tstamp t;
     enum status st;
 
     folder.cluster_id = database_folder_name(folder.cluster_id, database, mem);
-    TRY(backup_list(&folder, mem, &l, err));
-    for (size_t i = 0; i < l.n_intervals && l.intervals[i].from <= until; i++) {
-        tstamp t = l.intervals[i].to < until ? l.intervals[i].to : until;
-
-        *io = t > *io ? t : *io;
-    }
+    TRY(backup_last_time(&folder, until, mem, &t, err));
+    *io = t > *io ? t : *io;
 out:
     return st;
 }

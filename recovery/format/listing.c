@@ -479,3 +479,17 @@ out:
     buf_fini(&all);
     return st;
 }
+
+enum status backup_last_time(const struct backup_folder *folder, tstamp until, struct arena *mem,
+                             tstamp *out, struct err *err)
+{
+    struct backup_listing l;
+    enum status st;
+
+    TRY(backup_list(folder, mem, &l, err));
+    *out = 0;
+    for (size_t i = 0; i < l.n_intervals && l.intervals[i].from <= until; i++)
+        *out = l.intervals[i].to < until ? l.intervals[i].to : until;
+out:
+    return st;
+}

@@ -88,4 +88,8 @@ enum status backup_chain_between(const struct backup_listing *listing, tstamp fr
                                  struct arena *mem, struct backup_chain *out,
                                  struct err *err) MRD_CHECKED;
 
+/* Finds the last restorable time that is not after `until`; 0 if there is none. */
+enum status backup_last_time(const struct backup_folder *folder, tstamp until, struct arena *mem,
+                             tstamp *out, struct err *err) MRD_CHECKED;
+
 #endif

@@ -238,23 +238,43 @@ out:
     return st;
 }
 
-/* After a failover, the database has the same ids in the former cluster, up to the takeover. */
-static enum status choose_in_former_cluster(struct session *s, struct database_search *io,
-                                            struct ancestry *io_ancestry, struct arena *mem,
-                                            struct backup_folder *io_folder, struct err *err)
+/* After a failover, the database has the same ids in the former cluster, up to the takeover. Takes
+ * its folder if this cluster has none, or only an older backup from before a switch back. */
+static enum status prefer_former_cluster(struct session *s, struct database_search *io,
+                                         struct ancestry *io_ancestry, enum status chosen,
+                                         struct arena *mem, struct backup_folder *io_folder,
+                                         struct err *err)
 {
     const struct txn_patience how = session_patience(s);
+    struct backup_folder folder = *io_folder;
+    struct database_search search = *io;
     struct restore_status former;
+    tstamp own_time = 0, time;
     enum status st;
 
     TRY(cluster_restore_status(s->db->restore, &how, mem, &former, err));
-    for (size_t i = 0; former.source[0] != '\0' && i < io_ancestry->n; i++) {
+    if (former.source[0] == '\0')
+        return chosen;
+    for (size_t i = 0; i < io_ancestry->n; i++) {
         if (io_ancestry->until[i] > former.restored_to)
             io_ancestry->until[i] = former.restored_to;
     }
-    if (former.source[0] != '\0')
-        io_folder->cluster_id = former.source;
-    st = choose_in_cluster(io, mem, io_folder, err);
+    if (chosen == ST_OK) {
+        TRY(backup_last_time(io_folder, io->t != BACKUP_NEWEST ? io->t : TSTAMP_MAX, mem, &own_time,
+                             err));
+        search.t = BACKUP_NEWEST;
+        search.only_by_id = true;
+    }
+    folder.cluster_id = former.source;
+    st = choose_in_cluster(&search, mem, &folder, err);
+    if (st == ST_REJECT && chosen == ST_OK)
+        return ST_OK;
+    TRY(st);
+    TRY(backup_last_time(&folder, former.restored_to, mem, &time, err));
+    if (chosen != ST_OK || time > own_time) {
+        *io_folder = folder;
+        io->t = search.t;
+    }
 out:
     return st;
 }
@@ -278,9 +298,10 @@ static enum status choose_database_folder(struct session *s, const struct backup
     search.only_by_id = !session_has_role(s, ROLES_BACKUP_CLUSTER_ID);
     TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, mem, out, err));
     st = choose_in_cluster(&search, mem, out, err);
-    if (st != ST_OK && s->db->restore != NULL &&
-        strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0)
-        st = choose_in_former_cluster(s, &search, &ancestry, mem, out, err);
+    if (s->db->restore != NULL &&
+        (st == ST_OK ? *io_at == BACKUP_NEWEST && search.cluster == NULL
+                     : strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0))
+        st = prefer_former_cluster(s, &search, &ancestry, st, mem, out, err);
     *io_at = search.t;
 out:
     return st;

@@ -326,6 +326,16 @@ out:
     return st;
 }
 
+/* A refusal says that the former cluster has nothing to offer. A passing fault does not, and must
+ * not select an older backup. */
+static enum status unless_refused(enum status st, const struct err *why, struct err *err)
+{
+    if (st == ST_OK || st == ST_REJECT)
+        return ST_OK;
+    *err = *why;
+    return st;
+}
+
 enum choice { FORMER_IS_TAKEN, FORMER_WAS_NOT_PRIMARY, FORMER_LACKS_TIME };
 
 /* Takes the former cluster's backups if it was the primary from `since` on or later. Otherwise the
@@ -336,13 +346,16 @@ static enum status open_former(struct planning *p, const char *former, tstamp ts
     const struct restore_spec request = p->request;
     struct restore_source *own = p->source;
     tstamp former_since = 0;
-    enum status st = ST_OK;
+    enum status st;
     struct err why;
 
     p->source = NULL;
     p->request.ts = ts;
     *out = FORMER_LACKS_TIME;
-    if (open_backups(p, former, &why) == ST_OK) {
+    st = open_backups(p, former, &why);
+    if (st != ST_OK) {
+        st = unless_refused(st, &why, err);
+    } else {
         st = since != 0 ? primary_since(p, &former_since, err) : ST_OK;
         *out = st == ST_OK && former_since >= since ? FORMER_IS_TAKEN : FORMER_WAS_NOT_PRIMARY;
     }
@@ -365,27 +378,33 @@ static void warn_of_abandoned_branch(struct planning *p, const char *former)
                        former);
 }
 
-/* Returns the newest time of the former cluster's backups that is part of this cluster's past and
+/* Finds the newest time of the former cluster's backups that is part of this cluster's past and
  * later than the source. Backups of one database end before the time that this cluster took. */
-static tstamp last_shared_time(struct planning *p, const struct restore_status *own)
+static enum status find_last_shared_time(struct planning *p, const struct restore_status *own,
+                                         tstamp after, tstamp *out, struct err *err)
 {
     const struct restore_spec request = p->request;
     struct backup_folder folder;
-    struct backup_listing l = {0};
     tstamp last = 0;
-    struct err why; /* open_former() meets it again */
+    struct err why;
+    enum status st = choose_folder(p, own->source, &why);
 
-    if (choose_folder(p, own->source, &why) == ST_OK &&
-        backups_own_folder(p->s->db->opts.backups, request.destination, p->how.cancel, &p->mem,
-                           &folder, &why) == ST_OK) {
-        folder.cluster_id = p->request.cluster_id;
-        if (backup_list(&folder, &p->mem, &l, &why) != ST_OK)
-            l.n_intervals = 0;
-    }
+    if (st == ST_OK)
+        st = backups_own_folder(p->s->db->opts.backups, request.destination, p->how.cancel, &p->mem,
+                                &folder, &why);
+    folder.cluster_id = p->request.cluster_id;
+    if (st == ST_OK)
+        st = backup_last_time(&folder, own->restored_to, &p->mem, &last, &why);
     p->request = request;
-    for (size_t i = 0; i < l.n_intervals && l.intervals[i].from <= own->restored_to; i++)
-        last = l.intervals[i].to < own->restored_to ? l.intervals[i].to : own->restored_to;
-    return last > p->source->ts ? last : own->restored_to;
+    *out = last > after ? last : own->restored_to;
+    return unless_refused(st, &why, err);
+}
+
+/* An owner is refused the former cluster's newest backup, but not those from before it failed. */
+static bool lacks_backup(const struct err *why)
+{
+    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0;
 }
 
 /* After a switch back, this cluster's own backups from before its rejoin may hold a branch that was
@@ -395,7 +414,7 @@ static enum status open_any_backups(struct planning *p, struct err *err)
     const struct restore_spec *r = &p->request;
     struct restore_status own;
     enum choice choice;
-    tstamp since = 0;
+    tstamp since = 0, ts = r->ts;
     enum status st, opened;
 
     TRY(find_former_cluster(p, &own, err));
@@ -404,13 +423,17 @@ static enum status open_any_backups(struct planning *p, struct err *err)
         (opened == ST_OK &&
          strcmp(database_folder_cluster(r->cluster_id, &p->mem), own.source) == 0))
         return opened;
-    if (r->ts == BACKUP_NEWEST &&
-        (opened != ST_OK || (p->source->ts >= own.restored_to && p->source->ts >= own.promoted_at)))
-        return opened;
-    if (r->ts != BACKUP_NEWEST && opened == ST_OK)
+    if (ts == BACKUP_NEWEST) {
+        tstamp newest = opened == ST_OK ? p->source->ts : 0;
+
+        if (opened == ST_OK ? newest >= own.restored_to && newest >= own.promoted_at
+                            : !lacks_backup(err))
+            return opened;
+        TRY(find_last_shared_time(p, &own, newest, &ts, err));
+    } else if (opened == ST_OK) {
         TRY(primary_since(p, &since, err));
-    TRY(open_former(p, own.source, r->ts == BACKUP_NEWEST ? last_shared_time(p, &own) : r->ts,
-                    since, &choice, err));
+    }
+    TRY(open_former(p, own.source, ts, since, &choice, err));
     if (opened == ST_OK && choice == FORMER_LACKS_TIME)
         warn_of_abandoned_branch(p, own.source);
     st = choice == FORMER_IS_TAKEN ? ST_OK : opened;
