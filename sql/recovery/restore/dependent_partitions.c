@@ -1,5 +1,6 @@
 /* What partitions need once a dependent of their tree is back. */
 #include "base/text.h"
+#include "sql/catalog/declared_options.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/trigger.h"
@@ -70,60 +71,94 @@ static void put_trigger_states(const struct catalogs *s, const struct dependent 
     put_inherited_triggers(s, d->object, d->item, out);
 }
 
-struct table_key {
-    const struct table *table;
-    const struct constraint *key; /* may be NULL */
+struct table_pair {
+    const struct table *was, *is;
 };
 
-static void put_key_names(const struct catalogs *s, struct table_key was, struct table_key is,
-                          struct buf *out)
+/* Finds the next partition of the source that is still attached. *io_at begins at 0. */
+static bool next_partition(const struct catalogs *s, struct table_pair parent, size_t *io_at,
+                           struct table_pair *out)
 {
-    if (was.key == NULL || is.key == NULL || was.key->kind != CONSTRAINT_FOREIGN_KEY)
-        return;
-    if (table_constraint(is.table, was.key->name) == NULL &&
-        table_index(is.table, was.key->name) == NULL)
-        buf_printf(out, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s;",
-                   names_show_full(s->now, catalog_object_by_id(s->now, is.table->id), s->mem),
-                   dump_ident(is.key->name, s->mem), dump_ident(was.key->name, s->mem));
-    for (size_t i = 0; was.table->partitioning != NULL && i < was.table->partitioning->n; i++) {
-        const struct object *then =
-            catalog_object_by_id(s->then, was.table->partitioning->items[i].table);
+    const struct partitioning *all = parent.was->partitioning;
+
+    while (all != NULL && *io_at < all->n) {
+        const struct object *then = catalog_object_by_id(s->then, all->items[(*io_at)++].table);
         const struct object *now = counterpart(s, then);
 
-        if (now != NULL && now->table->partition_of == is.table->id)
-            put_key_names(
-                s, (struct table_key){then->table, partition_constraint(then->table, was.key)},
-                (struct table_key){now->table, partition_constraint(now->table, is.key)}, out);
+        if (now != NULL && now->table->partition_of == parent.is->id) {
+            *out = (struct table_pair){then->table, now->table};
+            return true;
+        }
     }
+    return false;
 }
 
-struct table_index {
-    const struct table *table;
-    const struct index *index; /* may be NULL */
-};
+/* The keys are those of the comment in the two catalogs. */
+static void put_part_comment(const struct catalogs *s, struct table_pair t, const char *was_key,
+                             const char *is_key, const char *part, struct buf *out)
+{
+    const struct object *text = catalog_object(s->then, t.was->id, was_key);
 
-static void put_index_names(const struct catalogs *s, struct table_index was, struct table_index is,
-                            struct buf *out)
+    if (text != NULL && catalog_object(s->now, t.is->id, is_key) == NULL)
+        buf_printf(out, "COMMENT ON %s IS %s;", part, dump_literal(text->comment, s->mem));
+}
+
+static void put_inherited_constraints(const struct catalogs *s, struct table_pair t,
+                                      const struct constraint *was, const struct constraint *is,
+                                      struct buf *out)
+{
+    const char *table = names_show_full(s->now, catalog_object_by_id(s->now, t.is->id), s->mem);
+    struct table_pair below;
+
+    if (was == NULL || is == NULL)
+        return;
+    put_part_comment(
+        s, t, arena_printf(s->mem, COMMENT_OF_CONSTRAINT, was->id),
+        arena_printf(s->mem, COMMENT_OF_CONSTRAINT, is->id),
+        arena_printf(s->mem, "CONSTRAINT %s ON %s", dump_ident(is->name, s->mem), table), out);
+    if (was->kind == CONSTRAINT_FOREIGN_KEY && table_constraint(t.is, was->name) == NULL &&
+        table_index(t.is, was->name) == NULL)
+        buf_printf(out, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s;", table,
+                   dump_ident(is->name, s->mem), dump_ident(was->name, s->mem));
+    for (size_t at = 0; next_partition(s, t, &at, &below);)
+        put_inherited_constraints(s, below, partition_constraint(below.was, was),
+                                  partition_constraint(below.is, is), out);
+}
+
+static void put_index_options(const struct catalogs *s, const char *name,
+                              const struct declared_options *was, const struct declared_options *is,
+                              struct buf *out)
+{
+    const char *options = declared_options_text(was, s->mem);
+
+    if (same_text(options, declared_options_text(is, s->mem)))
+        return;
+    for (size_t i = 0; is != NULL && i < is->n; i++)
+        buf_printf(out, "ALTER INDEX %s RESET (%s);", name, is->items[i].name);
+    if (options != NULL)
+        buf_printf(out, "ALTER INDEX %s SET (%s);", name, options);
+}
+
+static void put_inherited_indexes(const struct catalogs *s, struct table_pair t,
+                                  const struct index *was, const struct index *is, struct buf *out)
 {
     const struct index *taken;
+    struct table_pair below;
+    const char *name;
 
-    if (was.index == NULL || is.index == NULL)
+    if (was == NULL || is == NULL)
         return;
-    if (catalog_object(s->now, is.table->schema, was.index->name) == NULL &&
-        catalog_index(s->now, is.table->schema, was.index->name, &taken) == NULL)
-        buf_printf(out, "ALTER INDEX %s RENAME TO %s;",
-                   names_show_index(is.table, is.index, s->mem),
-                   dump_ident(was.index->name, s->mem));
-    for (size_t i = 0; was.table->partitioning != NULL && i < was.table->partitioning->n; i++) {
-        const struct object *then =
-            catalog_object_by_id(s->then, was.table->partitioning->items[i].table);
-        const struct object *now = counterpart(s, then);
-
-        if (now != NULL && now->table->partition_of == is.table->id)
-            put_index_names(
-                s, (struct table_index){then->table, partition_index(then->table, was.index)},
-                (struct table_index){now->table, partition_index(now->table, is.index)}, out);
-    }
+    name = names_show_index(t.is, is, s->mem);
+    put_part_comment(s, t, arena_printf(s->mem, COMMENT_OF_INDEX, was->id),
+                     arena_printf(s->mem, COMMENT_OF_INDEX, is->id),
+                     arena_printf(s->mem, "INDEX %s", name), out);
+    put_index_options(s, name, was->declared, is->declared, out);
+    if (catalog_object(s->now, t.is->schema, was->name) == NULL &&
+        catalog_index(s->now, t.is->schema, was->name, &taken) == NULL)
+        buf_printf(out, "ALTER INDEX %s RENAME TO %s;", name, dump_ident(was->name, s->mem));
+    for (size_t at = 0; next_partition(s, t, &at, &below);)
+        put_inherited_indexes(s, below, partition_index(below.was, was),
+                              partition_index(below.is, is), out);
 }
 
 /* A restored partition has as its own what it had inherited. Attaching it leaves those that its
@@ -201,17 +236,15 @@ const char *dependent_partitions_sql(const struct dependent *d, const struct res
         const struct object *is = counterpart(&s, d->object);
 
         if (is != NULL)
-            put_key_names(&s, (struct table_key){d->object->table, k},
-                          (struct table_key){is->table, table_constraint(is->table, k->name)},
-                          &sql);
+            put_inherited_constraints(&s, (struct table_pair){d->object->table, is->table}, k,
+                                      table_constraint(is->table, k->name), &sql);
     } else if (d->kind == DEPENDENT_INDEX) {
         const struct index *ix = &d->object->table->indexes[d->at];
         const struct object *is = counterpart(&s, d->object);
 
         if (is != NULL)
-            put_index_names(&s, (struct table_index){d->object->table, ix},
-                            (struct table_index){is->table, table_index(is->table, ix->name)},
-                            &sql);
+            put_inherited_indexes(&s, (struct table_pair){d->object->table, is->table}, ix,
+                                  table_index(is->table, ix->name), &sql);
     }
     return buf_finish(&sql, mem);
 }

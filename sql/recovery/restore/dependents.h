@@ -55,8 +55,8 @@ bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
  * catalog. NULL for DEPENDENT_OBJECT and DEPENDENT_LOST. */
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o);
 /* Once those have run, partitions have inherited triggers, indexes and foreign keys anew. Returns
- * the statements that give these their own states and names again, and an attached partition the
- * defaults of today, in mem. `env` resolves names in `now`. */
+ * the statements that give these their own states, names, comments and options again, and an
+ * attached partition the defaults of today, in mem. `env` resolves names in `now`. */
 const char *dependent_partitions_sql(const struct dependent *d, const struct restore_spec *r,
                                      const struct catalog *then, const struct catalog *now,
                                      const struct func_env *env, struct arena *mem);
