@@ -477,6 +477,7 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
                              struct bx **out, struct err *err)
 {
     struct bx *args[3];
+    enum sql_type left_type;
     size_t n = 2;
     bool bytes;
     enum status st = ST_OK;
@@ -485,6 +486,8 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
     TRY(bind_expr(b, k, e->like.pattern, &args[1], err));
     if (e->like.escape != NULL)
         TRY(bind_expr(b, k, e->like.escape, &args[n++], err));
+    left_type =
+        args[0]->type == TYPE_UNKNOWN && e->like.escape == NULL ? args[1]->type : args[0]->type;
     bytes =
         e->like.like == LIKE_LIKE && (args[0]->type == TYPE_BYTEA || args[1]->type == TYPE_BYTEA);
     for (size_t i = 0; i < n; i++) {
@@ -505,7 +508,7 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
     else if (bytes)
         TRY(n == 3 ? bind_func_call(b, &func_bytes_like_escaped, args, n, e->pos, out, err)
                    : bind_operator(b, NULL, "~~", args[0], args[1], e->pos, out, err));
-    else if ((args[0]->type == TYPE_CITEXT && n == 2) || args[0]->type == TYPE_BPCHAR)
+    else if ((left_type == TYPE_CITEXT && n == 2) || args[0]->type == TYPE_BPCHAR)
         TRY(bind_operator(b, NULL, e->like.like == LIKE_ILIKE ? "~~*" : "~~", args[0], args[1],
                           e->pos, out, err));
     else

@@ -51,6 +51,14 @@ select pg_get_viewdef('public.last');
 select pg_get_function_arguments('public.greet'::regproc);
 reset search_path;
 select pg_get_constraintdef(oid) from pg_constraint where conname = 'address_check';
+select 'abc' like 'ABC'::citext, 'abc' not like 'A%'::citext, 'abc'::text like 'ABC'::citext,
+       'abc' like 'ABC'::citext escape '!';
+prepare matches as select $1 like 'ABC'::citext;
+execute matches('abc');
+deallocate matches;
+create view matching as select 'abc' like 'ABC'::citext as found;
+select pg_get_viewdef('matching');
+drop view matching;
 drop extension citext;
 drop extension citext cascade;
 select count(*) from pg_type where typname in ('citext', 'address');
