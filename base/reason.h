@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #include "base/status.h"
 
@@ -33,6 +34,12 @@ static inline enum status err_add_reason(struct err *err, enum status st, enum r
     if (err != NULL)
         err->reason = (uint16_t)reason;
     return st;
+}
+
+/* A routine can raise any SQLSTATE, which must not make a job wait or start again. */
+static inline bool err_is_servers(const struct err *err, const char *sqlstate)
+{
+    return err->reason != REASON_RAISED_BY_ROUTINE && strcmp(err->sqlstate, sqlstate) == 0;
 }
 
 static inline bool err_is_abort(const struct err *err, enum reason reason)

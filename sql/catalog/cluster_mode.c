@@ -1,4 +1,5 @@
 #include "sql/catalog/cluster_mode.h"
+#include "base/reason.h"
 
 static const struct {
     const char *name, *detail, *hint;
@@ -27,7 +28,7 @@ enum status cluster_mode_explain(enum cluster_mode_kind kind, struct err *err)
         return ST_REJECT;
     (void)err_detail(err, "%s", modes[kind].detail);
     (void)err_hint(err, "%s", modes[kind].hint);
-    return ST_REJECT;
+    return err_add_reason(err, ST_REJECT, REASON_CLUSTER_MODE);
 }
 
 enum status cluster_mode_latest(struct catalog_cache *cache, struct txn_space *space,

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/cluster_mode.h"
@@ -379,7 +380,7 @@ out:
 
 enum status ddl_retry_if_interrupted(enum status st, struct err *err)
 {
-    if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) != 0)
+    if (st != ST_REJECT || !err_is_servers(err, SQLSTATE_QUERY_CANCELED))
         return st;
     return err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED,
                    "an expression did not finish within the job's time slice");

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/reason.h"
 #include "base/text.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
@@ -281,7 +282,7 @@ out:
  * class 53, but of those only a full disk may pass. So may a read-only cluster. */
 enum status table_restore_classify(enum status st, struct err *err)
 {
-    if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) == 0)
+    if (st == ST_REJECT && err->reason == REASON_CLUSTER_MODE)
         return err->st = ST_RETRY;
     if (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
         strcmp(err->sqlstate, SQLSTATE_DISK_FULL) != 0 &&

@@ -1,5 +1,6 @@
 #include "sql/recovery/table_restore_script.h"
 
+#include "base/reason.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -213,20 +214,23 @@ static bool passes_own_rows(const struct catalog *c, const struct dump_statement
     return false;
 }
 
+static bool is_nodes_fault(const struct err *why)
+{
+    return why->reason == REASON_CLUSTER_MODE ||
+           (why->reason != REASON_RAISED_BY_ROUTINE && strchr("5X", why->sqlstate[0]) != NULL);
+}
+
 /* An index cannot be built if the table's owner may not execute its function, or if that runs
  * statements which fail today. That must not keep the rows from coming back. Nor can one be built
  * yet whose function's body names the schema that is being restored, nor one that passes a copy's
- * rows to the original's function. Returns false for any other error, such as one of the
- * node's resources (classes 5x and XX). */
+ * rows to the original's function. Returns false for any other error. */
 bool script_omit_index(const struct staged *g, const struct dump_statement *statement,
                        const struct err *why)
 {
     bool is_retried = restore_retries_indexes(g->run);
     bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
                       strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
-    bool statements_fail = statement->part == DUMP_LATE_INDEX &&
-                           strchr("5X", why->sqlstate[0]) == NULL &&
-                           strcmp(why->sqlstate, SQLSTATE_READ_ONLY_SQL_TRANSACTION) != 0;
+    bool statements_fail = statement->part == DUMP_LATE_INDEX && !is_nodes_fault(why);
 
     if (!dump_creates_index(statement) ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&

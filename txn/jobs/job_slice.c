@@ -9,6 +9,7 @@
 #include "base/err_wire.h"
 #include "base/memory_pool.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "txn/admin/version.h"
 #include "txn/jobs/job_pieces_int.h"
 
@@ -113,7 +114,8 @@ bool jobs_is_transient(enum status st, const struct err *err)
 {
     return st == ST_RETRY || st == ST_ABORT || st == ST_UNKNOWN ||
            (st == ST_REJECT && strncmp(err->sqlstate, "53", 2) == 0 &&
-            strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0);
+            strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0 &&
+            err->reason != REASON_RAISED_BY_ROUTINE);
 }
 
 /* How long the next slice may wait for a lock, while others wait for the locks that it holds. */
@@ -135,7 +137,7 @@ static bool waits_for_lock(struct job_task *task, enum status st, struct err *er
 {
     int64_t now = mono_now(), limit = task->s.job.lock_timeout_ns;
 
-    if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0) {
+    if (st != ST_REJECT || !err_is_servers(err, SQLSTATE_LOCK_NOT_AVAILABLE)) {
         if (st != ST_RETRY) /* it may have had no time to come to its lock */
             task->blocked_mono = 0;
         return false;

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/keycodec.h"
+#include "base/reason.h"
 #include "base/system_tables.h"
 #include "base/text.h"
 #include "txn/jobs/jobs_int.h"
@@ -216,7 +217,7 @@ void job_attempts_run(struct job_task *task)
     job_task_set_status(task, "");
     task->st = task->kind->run(task->kind->arg, task, &task->err);
     task->returned = task->st == ST_OK || (!jobs_is_transient(task->st, err) &&
-                                           strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0);
+                                           !err_is_servers(err, SQLSTATE_LOCK_NOT_AVAILABLE));
     if (task->returned)
         return;
     job_task_set_status(task, err->msg);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/fault.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
@@ -253,8 +254,8 @@ static enum status follow_catalog(struct restore_loader *l, struct txn_schema_le
     if (st != ST_OK)
         return st;
     if (catalog_mode(c).kind != CLUSTER_MODE_READ_WRITE)
-        st = err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                     "cannot restore rows into a cluster that accepts no writes");
+        st = err_set_for(err, REASON_CLUSTER_MODE, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                         "cannot restore rows into a cluster that accepts no writes");
     else if (l->catalog == NULL || l->catalog->from != c->from)
         return use_catalog(l, c, err);
     catalog_unref(c);
