@@ -602,30 +602,38 @@ const char *kept_query_show(const struct catalog *c, const struct func_env *sess
                             session->path, v);
 }
 
+enum showing { SHOW_AS_WRITTEN, SHOW_FOLDED };
+
 /* Returns the query's tree with the names of today, or NULL if it cannot be bound. */
 static struct select_stmt *shown_tree(const struct bind_options *with,
                                       const struct search_path *path, const struct view_def *v,
-                                      struct bound *out_bound)
+                                      enum showing how, struct bound *out_bound)
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
     struct bind_uses uses = {.of_query = true, .citext = citext_notes_for_dump(with, path)};
     struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
+    struct func_env env = *with->env;
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
     struct err why;
 
     opts.uses = &uses;
-    opts.as_written = true;
+    opts.as_written = how == SHOW_AS_WRITTEN;
+    opts.env = &env;
+    env.defers_calls = true;
     if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
         return NULL;
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(&opts, &stmt, out_bound, &why) != ST_OK) {
+        /* Constant conditions may have kept it within the limits when it was created. */
+        if (strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0 && how == SHOW_AS_WRITTEN)
+            return shown_tree(with, path, v, SHOW_FOLDED, out_bound);
         /* It may name a sequence that an earlier release has dropped, or a renamed index. */
         opts.lenient = !with->lenient && (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
                                           strcmp(why.sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
-        return opts.lenient ? shown_tree(&opts, path, v, out_bound) : NULL;
+        return opts.lenient ? shown_tree(&opts, path, v, how, out_bound) : NULL;
     }
     show_literals(with->catalog, &uses, with->env, mem);
     for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
@@ -658,7 +666,7 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
 {
     struct arena *mem = with->mem;
     struct bound bound;
-    struct select_stmt *s = shown_tree(with, path, v, &bound);
+    struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound);
     const char *sql;
     bool named;
 
@@ -673,7 +681,7 @@ const char *kept_target_show(const struct bind_options *with, const struct searc
                              const struct view_def *v)
 {
     struct bound bound;
-    const struct select_stmt *s = shown_tree(with, path, v, &bound);
+    const struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound);
 
     if (s == NULL)
         return v->sql + strlen("SELECT ");

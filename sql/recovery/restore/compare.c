@@ -49,16 +49,39 @@ static const char *put_array_cast(struct buf *out, const char *at)
     return type + len + strlen("[]");
 }
 
-/* As in PostgreSQL, IN over varchar is printed with a cast of the array, and that text is bound
- * with a cast of each item. Both mean the same. */
-static const char *with_casts_on_items(const char *sql, struct arena *mem)
+/* Appends (- 1) or '-1'::integer as -1, and returns the position after it. NULL: the text begins
+ * with something else. */
+static const char *put_negative(struct buf *out, const char *at)
+{
+    static const char *const forms[][2] = {
+        {"(- ", ")"}, {"'-", "'::integer"}, {"'-", "'::numeric"}};
+
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        const char *before = forms[i][0], *after = forms[i][1], *digits;
+        size_t len;
+
+        if (strncmp(at, before, strlen(before)) != 0)
+            continue;
+        digits = at + strlen(before);
+        len = strspn(digits, "0123456789.");
+        /* An integer of the type numeric is another value than that integer. */
+        if (len == 0 || strncmp(digits + len, after, strlen(after)) != 0 ||
+            (i == 2 && memchr(digits, '.', len) == NULL))
+            continue;
+        buf_printf(out, "-%.*s", (int)len, digits);
+        return digits + len + strlen(after);
+    }
+    return NULL;
+}
+
+/* Replaces what `put` recognizes outside of literals and quoted names. */
+static const char *respelled(const char *sql, const char *(*put)(struct buf *, const char *),
+                             struct arena *mem)
 {
     struct buf out = {0};
 
-    if (strstr(sql, "(ARRAY[") == NULL)
-        return sql;
     for (const char *next; *sql != '\0'; sql = next) {
-        next = put_array_cast(&out, sql);
+        next = put(&out, sql);
         if (next != NULL)
             continue;
         next = step(sql);
@@ -131,7 +154,13 @@ void definitions_add(struct definitions *d, const struct dump_statement *stateme
         return;
     if (strstr(sql, "SELECT ") != NULL)
         sql = without_names_of_casts(sql, mem);
-    *ARRAY_PUSH(d) = with_casts_on_items(sql, mem);
+    /* As in PostgreSQL, IN over varchar is printed with a cast of the array, and that text is bound
+     * with a cast of each item. And -1::int is printed as a negation, but bound as a constant. */
+    if (strstr(sql, "(ARRAY[") != NULL)
+        sql = respelled(sql, put_array_cast, mem);
+    if (strchr(sql, '-') != NULL)
+        sql = respelled(sql, put_negative, mem);
+    *ARRAY_PUSH(d) = sql;
     for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
         if (strncmp(statement->sql, views[i], strlen(views[i])) == 0)
             add_columns(d, statement->of, mem);
