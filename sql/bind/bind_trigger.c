@@ -129,6 +129,18 @@ out:
     return st;
 }
 
+const char *trigger_when_as_written(const struct catalog *c, const struct object *relation,
+                                    const struct trigger *t, struct arena *mem)
+{
+    struct renaming names = {.table = table_of(c, relation, mem)};
+    struct expr *e;
+
+    if (sql_parse_kept_expr(t->when_sql, mem, &e, NULL) != ST_OK)
+        return t->when_sql;
+    expr_each_column(e, id_to_name, &names);
+    return deparse_expr(e, mem);
+}
+
 static enum status refuse_reference(const char *message, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION, "%s", message);

@@ -165,7 +165,8 @@ static inline uint32_t pg_column_collation(const struct column *c)
 
 /* pg_extension.c: the oid of the schema that an extension is installed in. */
 uint32_t pg_extension_schema(const struct object *installed);
-/* The casts and parentheses that printing adds may take a definition beyond the parser's limit. */
-bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem);
+/* The casts and parentheses that printing adds may take a definition beyond the parser's limit,
+ * and the digits of numbers such as 1e100000 beyond that of the catalog. `kept` is its stored text. */
+bool pg_text_is_unloadable(const char *text, const char *kept, bool is_query, struct arena *mem);
 
 #endif

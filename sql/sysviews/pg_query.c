@@ -5,6 +5,7 @@
  * the whole text the one that is kept.
  */
 #include "base/arena_array.h"
+#include "base/text.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
@@ -607,7 +608,8 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
         text = names_show_types(
             from->catalog, from->env->path,
             arena_printf(from->mem, "%.*s;", (int)out.len, (const char *)out.ptr), from->mem);
-    if (text == NULL || pg_text_is_too_deep(text, true, from->mem)) /* pg_dump cuts the ; off */
+    if (text == NULL ||
+        pg_text_is_unloadable(text, v->sql, true, from->mem)) /* pg_dump cuts the ; off */
         text = arena_printf(from->mem, " %s;", view_as_written(from, v));
     buf_fini(&out);
     return text;
@@ -741,17 +743,18 @@ static void put_as_written(const struct pg_text_source *from, const struct table
 const char *pg_policy_condition_text(const struct pg_text_source *from, const struct table *t,
                                      const struct view_def *condition)
 {
-    const char *sql = kept_query_show(from->catalog, from->env, condition, from->mem), *text;
+    const char *sql = kept_query_show(from->catalog, from->env, condition, from->mem), *text = NULL;
     struct stmt_list list;
     struct buf out = {0};
 
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK)
         return sql;
-    if (strstr(sql, " OVER ") != NULL || !print_condition(from, list.items[0], &out)) {
-        buf_reset(&out);
-        put_as_written(from, t, sql, list.items[0], &out);
-    }
-    text = arena_strndup(from->mem, (const char *)out.ptr, out.len);
+    if (strstr(sql, " OVER ") == NULL && print_condition(from, list.items[0], &out))
+        text = names_show_types(from->catalog, from->env->path, buf_finish(&out, from->mem),
+                                from->mem);
     buf_fini(&out);
-    return names_show_types(from->catalog, from->env->path, text, from->mem);
+    if (text != NULL && !pg_text_is_unloadable(text, sql, false, from->mem))
+        return text;
+    put_as_written(from, t, sql, list.items[0], &out);
+    return names_show_types(from->catalog, from->env->path, buf_finish(&out, from->mem), from->mem);
 }

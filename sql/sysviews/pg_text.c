@@ -67,8 +67,9 @@ static void respell_for_dump(const struct pg_text_source *from, const struct tab
         citext_respell(uses.citext, false);
 }
 
-bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem)
+bool pg_text_is_unloadable(const char *text, const char *kept, bool is_query, struct arena *mem)
 {
+    enum { GROWTH_MAX = 16, SLACK_BYTES = 64 * 1024 };
     const struct arena_mark mark = arena_mark(mem);
     struct stmt_list list;
     struct expr *e;
@@ -79,7 +80,7 @@ bool pg_text_is_too_deep(const char *text, bool is_query, struct arena *mem)
               strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
 
     arena_cut(mem, &mark);
-    return is;
+    return is || strlen(text) > GROWTH_MAX * strlen(kept) + SLACK_BYTES;
 }
 
 /* Gives back all that was allocated since the mark, except for the text. The trees of a definition
@@ -108,7 +109,7 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
     }
     if (text != NULL)
         text = keep_only(text, from->mem, &mark);
-    if (text != NULL && !pg_text_is_too_deep(text, false, from->mem))
+    if (text != NULL && !pg_text_is_unloadable(text, sql, false, from->mem))
         return text;
     text = names_show_types(from->catalog, from->env->path, sql, from->mem);
     return dump_is_reading(from->env) && strstr(text, "\"" NAMES_FUNCTION) != NULL ? "NULL" : text;

@@ -44,6 +44,7 @@ static const char *condition_text(const struct pg_text_source *from, const struc
     const struct object *on = catalog_object_by_id(c, o->schema);
     struct trigger t = *o->trigger;
     struct bx *bound;
+    const char *text;
 
     if (t.when_sql == NULL)
         return NULL;
@@ -53,7 +54,11 @@ static const char *condition_text(const struct pg_text_source *from, const struc
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &(struct rule_text){
                           .buf = &out, .env = &env, .pretty = from->pretty, .table = row_name});
-    return names_show_types(c, from->env->path, buf_finish(&out, from->mem), from->mem);
+    text = names_show_types(c, from->env->path, buf_finish(&out, from->mem), from->mem);
+    if (!pg_text_is_unloadable(text, t.when_sql, false, from->mem))
+        return text;
+    return names_show_types(c, from->env->path, trigger_when_as_written(c, on, &t, from->mem),
+                            from->mem);
 }
 
 static const char *call_text(const struct pg_text_source *from, const struct trigger *t)
