@@ -465,7 +465,8 @@ static void print_not(struct printer *p, const struct bx *e)
 {
     const struct bx *arg = e->unary;
 
-    if (arg->kind == BX_FUNC && arg->func.n >= 2 && strncmp(arg->func.func->name, "~~", 2) == 0) {
+    if (arg->kind == BX_FUNC && arg->func.n >= 2 && arg->func.func->id == 0 &&
+        strncmp(arg->func.func->name, "~~", 2) == 0) {
         print_operator(p, arg, arg->func.func->name[2] == '*' ? "!~~*" : "!~~");
         return;
     }

@@ -161,7 +161,7 @@ bool bx_is_keyword_call(const struct bx *e)
                                         "session_user", "current_role",   "current_catalog",
                                         "user",         "grouping"};
 
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+    for (size_t i = 0; e->func.func->id == 0 && i < sizeof words / sizeof words[0]; i++)
         if (strcmp(e->func.func->name, words[i]) == 0)
             return true;
     return false;

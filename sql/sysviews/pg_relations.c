@@ -3,9 +3,11 @@
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/index_collations.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/sequence.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
@@ -99,6 +101,14 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     return row;
 }
 
+/* pg_dump refreshes what is populated, which an owner without any privileges cannot do. */
+static bool is_populated(const struct virtual_source *from, const struct object *o)
+{
+    if (object_is_matview(o) && o->owner == ROLES_UNOWNED_ID && dump_is_reading(from->env))
+        return false;
+    return o->table == NULL || !o->table->unpopulated;
+}
+
 static void put_owned(const struct virtual_source *from, struct virtual_rows *out,
                       const struct object *o, const struct relation *r)
 {
@@ -119,7 +129,7 @@ static void put_owned(const struct virtual_source *from, struct virtual_rows *ou
     row[pg_class_relhastriggers].b |= triggers_of(from->catalog, o->id).n > 0;
     row[pg_class_relrowsecurity].b = o->table != NULL && o->table->row_security;
     row[pg_class_relforcerowsecurity].b = o->table != NULL && o->table->force_row_security;
-    row[pg_class_relispopulated].b = o->table == NULL || !o->table->unpopulated;
+    row[pg_class_relispopulated].b = is_populated(from, o);
     row[pg_class_relowner].i = pg_role_oid(o->owner);
     if (o->composite != NULL)
         return;
