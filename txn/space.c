@@ -152,14 +152,6 @@ static bool has_open(struct txn_space *s)
     return has;
 }
 
-static void kick_ops(struct txn_space *s)
-{
-    pthread_mutex_lock(&s->mu);
-    for (struct op *op = s->ops; op != NULL; op = op->next)
-        task_kick(&op->task);
-    pthread_mutex_unlock(&s->mu);
-}
-
 void space_rouse(struct txn_space *s)
 {
     /* Missed while the ticker lies down, it costs one long tick. */
@@ -177,7 +169,7 @@ static bool idle(struct txn_space *s)
 
     pthread_mutex_lock(&s->mu);
     /* A release whose call is out may have to be sent again, to one node after the other. */
-    none = s->ops == NULL && s->n_releases == 0 && s->decided == NULL;
+    none = s->ops.n == 0 && s->n_releases == 0 && s->decided == NULL;
     pthread_mutex_unlock(&s->mu);
     none = none && s->start_notice.complete && !has_open(s) && !atomic_load(&s->gate.used) &&
            atomic_load(&s->tables.n_barriers) == 0 && service_idle(&s->service);
@@ -241,7 +233,7 @@ static bool sleep_tick(struct txn_space *s)
 
     while (sleep_until(s, end_mono, doze)) {
         service_end_waits(&s->service, mono_now());
-        kick_ops(s);
+        op_lists_kick(&s->ops);
     }
     atomic_store(&s->dozing, false);
     return !atomic_load(&s->stopped);
@@ -293,7 +285,7 @@ static void tick(struct txn_space *s)
     for (size_t i = 0; i < s->n_awake; i++)
         leader_tick(space_leader(s->awake[i]), now);
     service_tick(&s->service, now);
-    kick_ops(s);
+    op_lists_kick(&s->ops);
     many_look_after(s, now);
     renew(s);
     space_release_again(s);
@@ -508,6 +500,9 @@ enum status txn_space_open(const struct txn_space_options *opts, struct txn_spac
     for (size_t i = 0; i < SPACE_OPEN_LISTS; i++)
         pthread_mutex_init(&s->open[i].mu, NULL);
     cond_init_monotonic(&s->wake);
+    for (size_t i = 0; i < SPACE_NEAREST; i++)
+        pthread_mutex_init(&s->nearest_mu[i], NULL);
+    op_lists_init(&s->ops);
     gate_init(&s->gate);
     barriers_init(&s->tables);
     make_metrics(s);
@@ -564,7 +559,7 @@ void txn_space_stop(struct txn_space *s)
     for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;)
         leader_stop(space_leader(g));
     service_stop(&s->service);
-    kick_ops(s);
+    op_lists_kick(&s->ops);
     /* A task that has not seen `stopped` may be inside a call of rpc, which is closed next. */
     pool_await_running(s->pool);
     if (s->lane_pool != NULL) { /* a lane may outlive its scan, but not the store or rpc */
@@ -576,11 +571,11 @@ void txn_space_stop(struct txn_space *s)
 /* Asynchronous operations end by themselves: the store and rpc have stopped, so that all have their answers. */
 static void wait_for_ops(struct txn_space *s)
 {
-    kick_ops(s);
+    op_lists_kick(&s->ops);
     space_drop_releases(s);
     many_forsake(s);
     pthread_mutex_lock(&s->mu);
-    while (s->ops != NULL || s->renewing || s->n_releases > 0 || s->n_many > 0)
+    while (s->ops.n > 0 || s->renewing || s->n_releases > 0 || s->n_many > 0)
         space_wait(s, &s->wake, &s->mu);
     pthread_mutex_unlock(&s->mu);
 }
@@ -607,6 +602,9 @@ void txn_space_close(struct txn_space *s)
     admission_free(s->admission);
     free(s->awake);
     service_fini(&s->service);
+    for (size_t i = 0; i < SPACE_NEAREST; i++)
+        pthread_mutex_destroy(&s->nearest_mu[i]);
+    op_lists_fini(&s->ops);
     gate_fini(&s->gate);
     barriers_fini(&s->tables);
     for (size_t i = 0; i < SPACE_OPEN_LISTS; i++) {

@@ -20,6 +20,7 @@
 #include "txn/range/leader.h"
 #include "txn/range/schema_gate.h"
 #include "txn/rpc/op.h"
+#include "txn/rpc/op_list.h"
 #include "txn/rpc/pool.h"
 #include "txn/rpc/service.h"
 #include "txn/tables/tables_int.h"
@@ -80,6 +81,7 @@ struct txn_space {
         n_scan_threads; /* that may work for one scan, or for other nodes' summaries: about the processors */
     struct admission *admission; /* owned; NULL in a space without threads */
     struct service service;
+    struct op_lists ops;
     struct cache_relay *caches;               /* owned */
     struct space_open open[SPACE_OPEN_LISTS]; /* by the transaction's id */
     struct schema_gate gate;
@@ -100,14 +102,14 @@ struct txn_space {
     struct group_scan frozen_scan, map_scan, cut_scan;   /* of the thread that tends tablets */
     int64_t overdue_mono; /* as the next the ticker's: commit_many.c */
     bool looks_for_overdue;
+    /* By the group's number; two that share a place take turns. Each has a mutex, lock 3. */
+    struct nearest nearest[SPACE_NEAREST];
+    pthread_mutex_t nearest_mu[SPACE_NEAREST];
     pthread_mutex_t mu; /* lock 3; guards what follows */
     pthread_cond_t wake;
-    struct nearest
-        nearest[SPACE_NEAREST]; /* by the group's number; two that share a place take turns */
     size_t n_many; /* commits over several groups, also those that their transaction has left */
     struct many *recoveries;  /* ... that this node is finishing for their gateways (T15) */
     struct many *decided;     /* ... whose parts may be forgotten, from the next tick on */
-    struct op *ops;           /* asynchronous ones */
     struct release *releases; /* owned; to be sent again */
     size_t n_releases;        /* those, and the ones that wait for an answer */
     struct op renew;          /* of the schema lease; in ops while it runs */

@@ -20,6 +20,11 @@ static struct nearest *entry_of(struct txn_space *s, group_id group)
     return &s->nearest[group % SPACE_NEAREST];
 }
 
+static pthread_mutex_t *mutex_of(struct txn_space *s, group_id group)
+{
+    return &s->nearest_mu[entry_of(s, group) - s->nearest];
+}
+
 /* The leader says who has replicas; if it does not, what was known goes on. */
 static void learn(struct txn_space *s, group_id group, struct bytes key)
 {
@@ -32,13 +37,13 @@ static void learn(struct txn_space *s, group_id group, struct bytes key)
 
     arena_init(&mem, 0);
     told = txn_tablet_at(s, key, &how, &mem, &tablet, NULL) == ST_OK && tablet.group == group;
-    pthread_mutex_lock(&s->mu);
+    pthread_mutex_lock(mutex_of(s, group));
     if (told || e->group != group)
         *e = (struct nearest){.group = group};
     for (size_t i = 0; told && i < tablet.n_replicas; i++)
         e->nodes[e->n++] = tablet.replicas[i];
     e->until_mono = now + (int64_t)LIST_MS * NS_PER_MS;
-    pthread_mutex_unlock(&s->mu);
+    pthread_mutex_unlock(mutex_of(s, group));
     arena_fini(&mem);
 }
 
@@ -49,7 +54,7 @@ static node_id choose(struct txn_space *s, group_id group)
     int64_t now = space_mono(s), best = INT64_MAX;
     node_id node = 0;
 
-    pthread_mutex_lock(&s->mu);
+    pthread_mutex_lock(mutex_of(s, group));
     for (size_t i = 0; e->group == group && i < e->n; i++) {
         int64_t rtt = space_rtt_ns(s, e->nodes[i]);
 
@@ -59,7 +64,7 @@ static node_id choose(struct txn_space *s, group_id group)
             node = e->nodes[i];
         }
     }
-    pthread_mutex_unlock(&s->mu);
+    pthread_mutex_unlock(mutex_of(s, group));
     return node;
 }
 
@@ -67,11 +72,11 @@ static void leave_alone(struct txn_space *s, group_id group, node_id node)
 {
     struct nearest *e = entry_of(s, group);
 
-    pthread_mutex_lock(&s->mu);
+    pthread_mutex_lock(mutex_of(s, group));
     for (size_t i = 0; e->group == group && i < e->n; i++)
         if (e->nodes[i] == node)
             e->away_mono[i] = space_mono(s) + (int64_t)AWAY_MS * NS_PER_MS;
-    pthread_mutex_unlock(&s->mu);
+    pthread_mutex_unlock(mutex_of(s, group));
 }
 
 static group_id group_elsewhere(struct txn_space *s, const struct request *rq)
@@ -84,9 +89,9 @@ static group_id group_elsewhere(struct txn_space *s, const struct request *rq)
 
     if (where.group == 0 || where.here || below)
         return 0; /* nothing is known, or the replica here only lags */
-    pthread_mutex_lock(&s->mu);
+    pthread_mutex_lock(mutex_of(s, where.group));
     known = e->group == where.group && space_mono(s) < e->until_mono;
-    pthread_mutex_unlock(&s->mu);
+    pthread_mutex_unlock(mutex_of(s, where.group));
     if (!known)
         learn(s, where.group, key);
     return where.group;

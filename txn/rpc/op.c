@@ -904,15 +904,11 @@ static bool run_async(struct task *j)
         space_alarm(s, op->waits_since + op->lock_timeout_ns);
     if (op->phase != OP_OVER)
         return false;
-    pthread_mutex_lock(&s->mu);
-    if (op->prev != NULL)
-        op->prev->next = op->next;
-    else
-        s->ops = op->next;
-    if (op->next != NULL)
-        op->next->prev = op->prev;
-    pthread_cond_broadcast(&s->wake);
-    pthread_mutex_unlock(&s->mu);
+    if (op_lists_remove(&s->ops, op) && atomic_load(&s->stopped)) { /* the closing thread waits */
+        pthread_mutex_lock(&s->mu);
+        pthread_cond_broadcast(&s->wake);
+        pthread_mutex_unlock(&s->mu);
+    }
     op_trace_finish(op);
     op->finished(op, op->st, &op->err);
     return true;
@@ -925,17 +921,7 @@ static void start(struct op *op, bool here)
     op->alone_since = space_mono(op->s);
     task_init(&op->task, s->pool, run_async);
     op_trace_start(op);
-    pthread_mutex_lock(&s->mu);
-    op->prev = NULL;
-    op->next = s->ops;
-    if (op->next != NULL)
-        op->next->prev = op;
-    s->ops = op;
-    if (here)
-        task_claim(&op->task);
-    else
-        task_kick(&op->task); /* under the lock: from here on it may end at any moment */
-    pthread_mutex_unlock(&s->mu);
+    op_lists_add(&s->ops, op, here);
     if (here)
         task_run(&op->task);
 }

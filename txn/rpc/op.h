@@ -86,7 +86,8 @@ struct op {
     struct abandoned left;  /* nodes that did not answer a lock request */
     bool may_arrive;        /* a copy of the request may still be on its way to one of them */
     enum status st;
-    struct err err; /* why not yet, or why not */
+    struct err err;       /* why not yet, or why not */
+    struct op_list *list; /* if it is asynchronous */
     struct op *next, *prev;
 };
 

@@ -1,57 +1,82 @@
+/*
+ * A pool has as many queues as threads, so that no mutex is shared by all tasks. Kicks and threads
+ * each go round the queues in turn, which keeps the tasks nearly in order. A thread says that it is
+ * idle before its last look at the queues, and a kick looks for idle threads after it has queued.
+ */
 #include "txn/rpc/pool.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 
 enum { IDLE, QUEUED, RUNNING, AGAIN };
 
-struct pool {
-    pthread_mutex_t mu; /* lock 6: a leaf; guards what follows */
-    pthread_cond_t work;
-    struct task *head, **tail;
-    unsigned n_idle;
-    /* pool_await_running() ends an epoch, and waits for the tasks that began before its end. */
-    uint64_t epoch;
-    unsigned n_running, n_awaited;
-    pthread_cond_t awaited;
-    bool stop;
-    unsigned n_threads; /* the owner's */
-    pthread_t threads[];
+struct queue {
+    pthread_mutex_t mu;        /* lock 6: a leaf; guards what follows */
+    struct task *_Atomic head; /* may be compared with NULL without the mutex */
+    struct task *last;
 };
 
-static struct task *pop_locked(struct pool *p)
-{
-    struct task *j = p->head;
+struct runner {
+    struct pool *pool;
+    pthread_t thread;
+    struct waker waker;
+    _Atomic uint64_t n_edges; /* counts the starts and the ends of tasks: odd while one runs */
+};
 
-    if (j != NULL) {
-        p->head = j->next;
-        if (p->head == NULL)
-            p->tail = &p->head;
+struct pool {
+    _Atomic uint64_t idle; /* a bit for each runner that sleeps or is about to */
+    _Atomic unsigned next_put, next_take;
+    _Atomic bool stop;
+    unsigned n_queues, n_threads;
+    struct queue *queues;   /* owned */
+    struct runner *runners; /* owned */
+};
+
+static void wake_one(struct pool *p)
+{
+    for (uint64_t idle = p->idle; idle != 0;) {
+        if (atomic_compare_exchange_weak(&p->idle, &idle, idle & (idle - 1))) {
+            waker_call(&p->runners[__builtin_ctzll(idle)].waker);
+            return;
+        }
     }
-    return j;
 }
 
-/* *io_epoch is that of the thread's last task, or 0. */
-static struct task *pop(struct pool *p, uint64_t *io_epoch)
+static void push(struct pool *p, struct task *j)
 {
-    struct task *j;
+    struct queue *q = &p->queues[p->next_put++ % p->n_queues];
 
-    pthread_mutex_lock(&p->mu);
-    if (*io_epoch == p->epoch)
-        p->n_running--;
-    else if (*io_epoch != 0 && --p->n_awaited == 0)
-        pthread_cond_broadcast(&p->awaited);
-    while (p->head == NULL && !p->stop) {
-        p->n_idle++;
-        pthread_cond_wait(&p->work, &p->mu);
-        p->n_idle--;
+    j->next = NULL;
+    pthread_mutex_lock(&q->mu);
+    if (q->head == NULL)
+        q->head = j;
+    else
+        q->last->next = j;
+    q->last = j;
+    pthread_mutex_unlock(&q->mu);
+    wake_one(p);
+}
+
+/* Returns NULL if each queue was empty when its turn came. */
+static struct task *pop(struct pool *p)
+{
+    const unsigned first = p->next_take++;
+    struct task *j = NULL;
+
+    for (unsigned i = 0; j == NULL && i < p->n_queues; i++) {
+        struct queue *q = &p->queues[(first + i) % p->n_queues];
+
+        if (q->head == NULL)
+            continue;
+        pthread_mutex_lock(&q->mu);
+        j = q->head;
+        if (j != NULL)
+            q->head = j->next;
+        pthread_mutex_unlock(&q->mu);
     }
-    j = pop_locked(p);
-    p->n_running += j != NULL;
-    *io_epoch = p->epoch;
-    pthread_mutex_unlock(&p->mu);
     return j;
 }
 
@@ -76,10 +101,8 @@ bool pool_step(struct pool *p)
 {
     struct task *j;
 
-    ASSERT(p->n_threads == 0);
-    pthread_mutex_lock(&p->mu);
-    j = pop_locked(p);
-    pthread_mutex_unlock(&p->mu);
+    ASSERT(p->n_threads == 0 || p->stop);
+    j = pop(p);
     if (j != NULL)
         task_run(j);
     return j != NULL;
@@ -87,39 +110,60 @@ bool pool_step(struct pool *p)
 
 bool pool_is_idle(struct pool *p)
 {
-    bool idle;
+    for (unsigned i = 0; i < p->n_queues; i++)
+        if (p->queues[i].head != NULL)
+            return false;
+    return true;
+}
 
-    pthread_mutex_lock(&p->mu);
-    idle = p->head == NULL;
-    pthread_mutex_unlock(&p->mu);
-    return idle;
+/* Returns NULL when the pool has stopped and has no more tasks. */
+static struct task *await_task(struct runner *r)
+{
+    struct pool *p = r->pool;
+    const uint64_t bit = (uint64_t)1 << (r - p->runners);
+    struct task *j;
+
+    while ((j = pop(p)) == NULL) {
+        if (p->stop && pool_is_idle(p))
+            return NULL;
+        p->idle |= bit;
+        if (pool_is_idle(p) && !p->stop)
+            waker_wait(&r->waker, -1);
+        p->idle &= ~bit;
+    }
+    if (p->idle != 0 && !pool_is_idle(p)) /* this thread may have been woken for another task */
+        wake_one(p);
+    return j;
 }
 
 static void *run_thread(void *arg)
 {
-    struct pool *p = arg;
-    uint64_t epoch = 0;
-    struct task *j;
+    struct runner *r = arg;
 
     (void)pthread_setname_np(pthread_self(), "mrd-txn");
-    while ((j = pop(p, &epoch)) != NULL)
+    for (struct task *j; (j = await_task(r)) != NULL;) {
+        r->n_edges++;
         task_run(j);
+        r->n_edges++;
+    }
     return NULL;
 }
 
 struct pool *pool_new(unsigned n_threads)
 {
-    struct pool *p = xcalloc(1, sizeof *p + n_threads * sizeof p->threads[0]);
+    struct pool *p = xcalloc(1, sizeof *p);
+    int rc;
 
-    pthread_mutex_init(&p->mu, NULL);
-    pthread_cond_init(&p->work, NULL);
-    pthread_cond_init(&p->awaited, NULL);
-    p->epoch = 1;
-    p->tail = &p->head;
+    ASSERT(n_threads <= 8 * sizeof p->idle);
     p->n_threads = n_threads;
-    for (unsigned i = 0; i < n_threads; i++) {
-        int rc = pthread_create(&p->threads[i], NULL, run_thread, p);
-
+    p->n_queues = n_threads > 0 ? n_threads : 1;
+    p->queues = xcalloc(p->n_queues, sizeof *p->queues);
+    p->runners = xcalloc(p->n_queues, sizeof *p->runners);
+    for (unsigned i = 0; i < p->n_queues; i++)
+        pthread_mutex_init(&p->queues[i].mu, NULL);
+    for (struct runner *r = p->runners; r < p->runners + n_threads; r++) {
+        r->pool = p;
+        rc = pthread_create(&r->thread, NULL, run_thread, r);
         ASSERT(rc == 0);
     }
     return p;
@@ -127,49 +171,34 @@ struct pool *pool_new(unsigned n_threads)
 
 void pool_await_running(struct pool *p)
 {
-    pthread_mutex_lock(&p->mu);
-    p->epoch++;
-    p->n_awaited += p->n_running;
-    p->n_running = 0;
-    while (p->n_awaited > 0)
-        pthread_cond_wait(&p->awaited, &p->mu);
-    pthread_mutex_unlock(&p->mu);
+    for (struct runner *r = p->runners; r < p->runners + p->n_threads; r++) {
+        const uint64_t n_edges = r->n_edges;
+
+        while (n_edges % 2 == 1 && r->n_edges == n_edges)
+            mono_sleep_until(mono_now() + NS_PER_MS);
+    }
 }
 
 void pool_stop(struct pool *p)
 {
-    pthread_mutex_lock(&p->mu);
-    p->stop = true;
-    pthread_cond_broadcast(&p->work);
-    pthread_mutex_unlock(&p->mu);
+    if (atomic_exchange(&p->stop, true))
+        return;
     for (unsigned i = 0; i < p->n_threads; i++)
-        pthread_join(p->threads[i], NULL);
-    p->n_threads = 0;
+        waker_call(&p->runners[i].waker);
+    for (unsigned i = 0; i < p->n_threads; i++)
+        pthread_join(p->runners[i].thread, NULL);
 }
 
 void pool_free(struct pool *p)
 {
     if (p == NULL)
         return;
-    ASSERT(p->n_threads == 0);
-    pthread_cond_destroy(&p->work);
-    pthread_cond_destroy(&p->awaited);
-    pthread_mutex_destroy(&p->mu);
+    ASSERT(p->n_threads == 0 || p->stop);
+    for (unsigned i = 0; i < p->n_queues; i++)
+        pthread_mutex_destroy(&p->queues[i].mu);
+    free(p->queues);
+    free(p->runners);
     free(p);
-}
-
-static void push(struct pool *p, struct task *j)
-{
-    bool wake;
-
-    pthread_mutex_lock(&p->mu);
-    j->next = NULL;
-    *p->tail = j;
-    p->tail = &j->next;
-    wake = p->n_idle > 0;
-    pthread_mutex_unlock(&p->mu);
-    if (wake)
-        pthread_cond_signal(&p->work);
 }
 
 void task_init(struct task *j, struct pool *p, bool (*run)(struct task *j))
