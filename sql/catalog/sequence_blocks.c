@@ -28,10 +28,12 @@ struct sequence_blocks *sequence_blocks_new(struct txn_space *space, struct sequ
 
     b->space = space;
     b->peers = peers;
-    pthread_mutex_init(&b->mu, NULL);
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-    pthread_cond_init(&b->done, &attr);
+    for (struct sequence_shard *h = b->shards; h < b->shards + SEQUENCE_SHARDS; h++) {
+        pthread_mutex_init(&h->mu, NULL);
+        pthread_cond_init(&h->done, &attr);
+    }
     pthread_condattr_destroy(&attr);
     return b;
 }
@@ -40,11 +42,13 @@ void sequence_blocks_free(struct sequence_blocks *b)
 {
     if (b == NULL)
         return;
-    for (size_t i = 0; i < b->n; i++)
-        free(b->items[i]);
-    free(b->items);
-    pthread_cond_destroy(&b->done);
-    pthread_mutex_destroy(&b->mu);
+    for (struct sequence_shard *h = b->shards; h < b->shards + SEQUENCE_SHARDS; h++) {
+        for (size_t i = 0; i < h->n; i++)
+            free(h->items[i]);
+        free(h->items);
+        pthread_cond_destroy(&h->done);
+        pthread_mutex_destroy(&h->mu);
+    }
     free(b);
 }
 
@@ -135,14 +139,14 @@ enum status sequence_change_row(struct txn_space *space, struct row_change *c,
 
 /* The table of blocks */
 
-static size_t find(const struct sequence_blocks *b, uint32_t id)
+static size_t find(const struct sequence_shard *h, uint32_t id)
 {
-    size_t lo = 0, hi = b->n;
+    size_t lo = 0, hi = h->n;
 
     while (lo < hi) {
         size_t mid = (lo + hi) / 2;
 
-        if (b->items[mid]->id < id)
+        if (h->items[mid]->id < id)
             lo = mid + 1;
         else
             hi = mid;
@@ -150,11 +154,11 @@ static size_t find(const struct sequence_blocks *b, uint32_t id)
     return lo;
 }
 
-struct block *sequence_find_locked(const struct sequence_blocks *b, uint32_t id)
+struct block *sequence_find_locked(const struct sequence_shard *h, uint32_t id)
 {
-    size_t at = find(b, id);
+    size_t at = find(h, id);
 
-    return at < b->n && b->items[at]->id == id ? b->items[at] : NULL;
+    return at < h->n && h->items[at]->id == id ? h->items[at] : NULL;
 }
 
 /* The order of bit-reversed values has no meaning. */
@@ -166,38 +170,40 @@ static bool is_ordered(const struct sequence_blocks *b, const struct object *seq
                                                              : FEATURE_ORDERED_SEQUENCES);
 }
 
-static void remove_oldest_locked(struct sequence_blocks *b)
+static void remove_oldest_locked(struct sequence_blocks *b, struct sequence_shard *h)
 {
-    size_t oldest = b->n;
+    size_t oldest = h->n;
 
-    for (size_t i = 0; i < b->n; i++) {
-        const struct block *k = b->items[i];
+    for (size_t i = 0; i < h->n; i++) {
+        const struct block *k = h->items[i];
 
-        if (k->requests == NULL && (oldest == b->n || k->asked_ns < b->items[oldest]->asked_ns))
+        if (k->requests == NULL && (oldest == h->n || k->asked_ns < h->items[oldest]->asked_ns))
             oldest = i;
     }
-    if (oldest == b->n)
+    if (oldest == h->n)
         return;
-    free(b->items[oldest]);
-    memmove(&b->items[oldest], &b->items[oldest + 1], (--b->n - oldest) * sizeof(struct block *));
+    b->n_blocks--;
+    free(h->items[oldest]);
+    memmove(&h->items[oldest], &h->items[oldest + 1], (--h->n - oldest) * sizeof(struct block *));
 }
 
 struct block *sequence_block_locked(struct sequence_blocks *b, const struct object *seq)
 {
-    size_t at = find(b, seq->id);
+    struct sequence_shard *h = sequence_shard_of(b, seq->id);
+    size_t at = find(h, seq->id);
     struct block *k;
 
-    if (at == b->n || b->items[at]->id != seq->id) {
-        if (b->n >= SEQUENCE_BLOCKS_MAX)
-            remove_oldest_locked(b);
-        at = find(b, seq->id);
-        ARRAY_RESERVE(b, b->n + 1);
-        memmove(&b->items[at + 1], &b->items[at], (b->n++ - at) * sizeof(struct block *));
-        b->items[at] = k = xcalloc(1, sizeof *k);
+    if (at == h->n || h->items[at]->id != seq->id) {
+        if (b->n_blocks++ >= SEQUENCE_BLOCKS_MAX)
+            remove_oldest_locked(b, h);
+        at = find(h, seq->id);
+        ARRAY_RESERVE(h, h->n + 1);
+        memmove(&h->items[at + 1], &h->items[at], (h->n++ - at) * sizeof(struct block *));
+        h->items[at] = k = xcalloc(1, sizeof *k);
         k->id = seq->id;
         k->size = 1;
     }
-    k = b->items[at];
+    k = h->items[at];
     if (seq->version > k->version) { /* ALTER SEQUENCE, TRUNCATE ... RESTART IDENTITY */
         k->version = seq->version;
         k->left = 0;
@@ -250,27 +256,29 @@ void sequence_revoke_locked(struct block *k)
 
 void sequence_revoke(struct sequence_blocks *b, uint32_t id)
 {
+    struct sequence_shard *h = sequence_shard_of(b, id);
     struct block *k;
 
-    pthread_mutex_lock(&b->mu);
-    k = sequence_find_locked(b, id);
+    pthread_mutex_lock(&h->mu);
+    k = sequence_find_locked(h, id);
     if (k != NULL)
         sequence_revoke_locked(k);
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
 }
 
 /* With the row locked: ends this node's lease, and records that in the row. */
 static void end_own_lease(struct sequence_blocks *b, uint32_t id, struct sequence_state *io)
 {
+    struct sequence_shard *h = sequence_shard_of(b, id);
     struct block *k;
 
-    pthread_mutex_lock(&b->mu);
-    k = sequence_find_locked(b, id);
+    pthread_mutex_lock(&h->mu);
+    k = sequence_find_locked(h, id);
     if (k != NULL) {
         sequence_revoke_locked(k);
         sequence_drop_lease(k, io);
     }
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
 }
 
 /* Waits for the leases that end within `rest` nanoseconds. */
@@ -324,26 +332,35 @@ static enum status apply_release(struct row_change *c, struct txn_id txn, struct
     return ST_OK;
 }
 
-void sequence_blocks_release(struct sequence_blocks *b)
+/* Returns false if the catalog could not be written. */
+static bool release_shard(struct sequence_blocks *b, struct sequence_shard *h)
 {
     struct object seq = sequence_of_txns; /* only the id matters */
     struct row_change c = {.apply = apply_release, .seq = &seq, .arg = b};
     struct err err;
     enum status st = ST_OK; /* ST_ABORT: the sequence was dropped */
 
-    pthread_mutex_lock(&b->mu);
-    for (size_t i = 0; i < b->n && (st == ST_OK || st == ST_ABORT); i++) {
-        const struct block *k = b->items[i];
+    pthread_mutex_lock(&h->mu);
+    for (size_t i = 0; i < h->n && (st == ST_OK || st == ST_ABORT); i++) {
+        const struct block *k = h->items[i];
         struct txn_patience how = {.deadline_mono_ns = k->expires_ns};
 
         if (!k->ordered || k->borrowed || k->expires_ns <= mono_now())
             continue;
         seq.id = k->id;
-        pthread_mutex_unlock(&b->mu);
+        pthread_mutex_unlock(&h->mu);
         st = sequence_change_row(b->space, &c, &how, &err);
-        pthread_mutex_lock(&b->mu);
+        pthread_mutex_lock(&h->mu);
     }
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
+    return st == ST_OK || st == ST_ABORT;
+}
+
+void sequence_blocks_release(struct sequence_blocks *b)
+{
+    for (size_t i = 0; i < SEQUENCE_SHARDS; i++)
+        if (!release_shard(b, &b->shards[i]))
+            break;
 }
 
 /* setval() */
@@ -398,6 +415,7 @@ static enum status apply_reset(struct row_change *c, struct txn_id txn, struct e
 static enum status run_reset(struct reset r, const struct object *seq,
                              struct sequence_schema *schema, struct err *err)
 {
+    struct sequence_shard *h = sequence_shard_of(r.blocks, seq->id);
     struct sequence_blocks *b = r.blocks;
     struct row_change c = {.apply = apply_reset, .seq = seq, .arg = &r, .schema = schema};
     struct block *k;
@@ -407,7 +425,7 @@ static enum status run_reset(struct reset r, const struct object *seq,
     st = sequence_change_row(b->space, &c, r.how, err);
     if (st == ST_OK && c.skip)
         return ST_OK;
-    pthread_mutex_lock(&b->mu);
+    pthread_mutex_lock(&h->mu);
     k = sequence_block_locked(b, seq);
     if (st != ST_OK) {
         k->expires_ns = 0; /* the commit may have succeeded */
@@ -416,7 +434,7 @@ static enum status run_reset(struct reset r, const struct object *seq,
         k->left = 0;
         k->any = false;
     }
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
     /* The commit timestamp has passed when a commit returns, so the rest can be timed locally. */
     return st == ST_OK ? wait_for_leases(c.state.leases.others_until - c.committed, r.how, err)
                        : st;
@@ -446,23 +464,26 @@ enum status sequence_catch_up(struct sequence_blocks *b, const struct object *se
 
 void sequence_given(struct sequence_blocks *b, const struct object *seq, struct sequence_state *io)
 {
-    pthread_mutex_lock(&b->mu);
+    struct sequence_shard *h = sequence_shard_of(b, seq->id);
+
+    pthread_mutex_lock(&h->mu);
     sequence_return_unused(sequence_block_locked(b, seq), seq->sequence, io);
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
 }
 
 void sequence_suspend(struct sequence_blocks *b, const struct object *seq,
                       struct sequence_state *io)
 {
+    struct sequence_shard *h = sequence_shard_of(b, seq->id);
     struct block *k;
 
-    pthread_mutex_lock(&b->mu);
+    pthread_mutex_lock(&h->mu);
     k = sequence_block_locked(b, seq);
     k->expires_ns = 0;
     /* A renewal that committed before the caller's lock may be about to revive the block. */
     if (!k->busy)
         sequence_return_unused(k, seq->sequence, io);
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
 }
 
 enum status sequence_read(struct sequence_blocks *b, const struct object *seq,

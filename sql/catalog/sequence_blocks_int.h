@@ -9,6 +9,7 @@
 
 enum {
     WAIT_NS = 10 * NS_PER_MS, /* between two checks whether the statement was cancelled */
+    SEQUENCE_SHARDS = 31,     /* a prime, since tables and indexes take ids between sequences */
     DRIFT_PARTS = 64          /* monotonic clocks differ by less than one part in this many */
 };
 
@@ -48,14 +49,25 @@ struct block {
     struct request *requests; /* oldest first */
 };
 
-struct sequence_blocks {
-    struct txn_space *space;
-    struct sequence_peers peers;
+/* The blocks of the sequences whose ids leave one remainder, so that no mutex is the node's. */
+struct sequence_shard {
     pthread_mutex_t mu; /* guards all below, and the blocks */
     pthread_cond_t done;
     struct block **items; /* by id */
     size_t n, cap;
 };
+
+struct sequence_blocks {
+    struct txn_space *space;
+    struct sequence_peers peers;
+    _Atomic size_t n_blocks; /* in all shards */
+    struct sequence_shard shards[SEQUENCE_SHARDS];
+};
+
+static inline struct sequence_shard *sequence_shard_of(struct sequence_blocks *b, uint32_t id)
+{
+    return &b->shards[id % SEQUENCE_SHARDS];
+}
 
 /* A change of the row. `apply` runs once per attempt, with the id of that attempt. */
 struct row_change {
@@ -84,9 +96,9 @@ enum status sequence_ask_holder(struct sequence_blocks *b, const struct row_chan
 /* Limits the wait for another node to the statement's deadline. */
 int64_t sequence_peer_timeout(const struct txn_patience *how, int64_t limit_ns);
 
-/* Returns NULL if this node has no block of the sequence. The caller holds b->mu. */
-struct block *sequence_find_locked(const struct sequence_blocks *b, uint32_t id);
-/* Finds or creates the block. The caller holds b->mu. */
+/* Returns NULL if this node has no block of the sequence. The caller holds its shard's mutex. */
+struct block *sequence_find_locked(const struct sequence_shard *h, uint32_t id);
+/* Finds or creates the block. The caller holds its shard's mutex. */
 struct block *sequence_block_locked(struct sequence_blocks *b, const struct object *seq);
 void sequence_revoke_locked(struct block *k);
 /* Is this the last block that was taken from the row? */

@@ -202,6 +202,7 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
                                  const struct object *seq, const struct sequence_call *call,
                                  struct err *err)
 {
+    struct sequence_shard *h = sequence_shard_of(b, k->id);
     struct refill r = plan_refill(b, k, seq->sequence, call);
     struct row_change c = {.apply = apply_refill,
                            .seq = seq,
@@ -215,12 +216,12 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
     k->busy = true;
     k->revoked = false;
     k->holder_until_ns = 0;
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
     has_read_row = !borrow_again(&r, seq);
     st = has_read_row ? sequence_change_row(b->space, &c, &call->how, err) : ST_OK;
-    pthread_mutex_lock(&b->mu);
+    pthread_mutex_lock(&h->mu);
     k->busy = false;
-    pthread_cond_broadcast(&b->done);
+    pthread_cond_broadcast(&h->done);
     borrowed = r.loan.values.n > 0;
     if (st == ST_OK && has_read_row && c.state.generation < r.old.generation &&
         k->generation == r.old.generation)
@@ -241,7 +242,7 @@ static enum status refill_locked(struct sequence_blocks *b, struct block *k,
 }
 
 /* Waits a short while for another thread's refill. */
-static enum status wait_locked(struct sequence_blocks *b, const struct txn_patience *how,
+static enum status wait_locked(struct sequence_shard *h, const struct txn_patience *how,
                                struct err *err)
 {
     struct timespec until;
@@ -250,7 +251,7 @@ static enum status wait_locked(struct sequence_blocks *b, const struct txn_patie
     until.tv_nsec += WAIT_NS;
     until.tv_sec += until.tv_nsec / NS_PER_S;
     until.tv_nsec %= NS_PER_S;
-    (void)pthread_cond_timedwait(&b->done, &b->mu, &until); /* the caller checks again either way */
+    (void)pthread_cond_timedwait(&h->done, &h->mu, &until); /* the caller checks again either way */
     return sequence_check_cancelled(how, err);
 }
 
@@ -289,7 +290,8 @@ static enum status request_locked(struct sequence_blocks *b, struct block *k,
             q.counter = hand_out(k);
             break;
         }
-        st = k->busy ? wait_locked(b, &call->how, err) : refill_locked(b, k, seq, call, err);
+        st = k->busy ? wait_locked(sequence_shard_of(b, k->id), &call->how, err)
+                     : refill_locked(b, k, seq, call, err);
     }
     *link_to(k, &q) = q.next;
     *out_counter = q.counter;
@@ -299,11 +301,12 @@ static enum status request_locked(struct sequence_blocks *b, struct block *k,
 enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
                           const struct sequence_call *call, int64_t *out, struct err *err)
 {
+    struct sequence_shard *h = sequence_shard_of(b, seq->id);
     struct block *k;
     int64_t now, counter;
     enum status st = ST_OK;
 
-    pthread_mutex_lock(&b->mu);
+    pthread_mutex_lock(&h->mu);
     now = mono_now();
     k = sequence_block_locked(b, seq);
     if (call->demand->first_mono_ns == 0)
@@ -315,19 +318,20 @@ enum status sequence_next(struct sequence_blocks *b, const struct object *seq,
     call->demand->n_borrowed += k->borrowed;
     *out = sequence_value(seq->sequence, counter);
 out:
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
     return st;
 }
 
 struct sequence_loan sequence_lend(struct sequence_blocks *b, const struct sequence_borrow *request)
 {
+    struct sequence_shard *h = sequence_shard_of(b, request->id);
     struct sequence_loan loan = {0};
     struct block *k;
     int64_t now;
 
-    pthread_mutex_lock(&b->mu);
+    pthread_mutex_lock(&h->mu);
     now = mono_now();
-    k = sequence_find_locked(b, request->id);
+    k = sequence_find_locked(h, request->id);
     if (k != NULL && k->version == request->version && !k->borrowed && has_leased_values(k, now)) {
         loan = (struct sequence_loan){.values.first = k->next,
                                       .generation = k->generation,
@@ -340,6 +344,6 @@ struct sequence_loan sequence_lend(struct sequence_blocks *b, const struct seque
     }
     if (k != NULL && loan.values.n == 0 && request->or_revoke)
         sequence_revoke_locked(k);
-    pthread_mutex_unlock(&b->mu);
+    pthread_mutex_unlock(&h->mu);
     return loan;
 }

@@ -22,11 +22,12 @@ struct peers {
     struct activity_peers calls;
     struct peers_answerer answerer;
     pthread_t thread;
-    bool started; /* the thread exists */
+    bool started;                 /* the thread exists */
+    _Atomic unsigned n_answering; /* receiving threads that may be using the answerer */
 
     pthread_mutex_t mu; /* lock 2 of tools/meridiand; guards what follows */
     pthread_cond_t wake;
-    bool running;
+    _Atomic bool running; /* may be read without the mutex */
     struct question *first, **last;
     size_t n_waiting;
 };
@@ -42,16 +43,16 @@ static void refuse(struct peers *p, struct rpc_token token)
     rpc_reply(p->rpc, token, ST_RETRY, bytes_of(NULL, 0), &err);
 }
 
-/* Statements wait for these answers, which must not queue behind a scan of the incident history.
- * The lock keeps peers_stop() from returning meanwhile. */
+/* Statements wait for these answers, which must not queue behind a scan of the incident history,
+ * nor behind each other. */
 static bool answer_at_once(struct peers *p, const struct rpc_msg *msg)
 {
     struct buf out = {0};
     bool is_answered;
 
-    pthread_mutex_lock(&p->mu);
+    p->n_answering++;
     is_answered = p->running && p->answerer.answer_at_once(p->answerer.arg, msg->payload, &out);
-    pthread_mutex_unlock(&p->mu);
+    p->n_answering--;
     if (is_answered)
         rpc_reply(p->rpc, msg->token, ST_OK, buf_bytes(&out), NULL);
     buf_fini(&out);
@@ -285,6 +286,8 @@ void peers_stop(struct peers *p)
         return;
     set_running(p, false);
     pthread_join(p->thread, NULL);
+    while (p->n_answering > 0)
+        mono_sleep_until(mono_now() + NS_PER_MS);
     p->started = false;
 }
 
