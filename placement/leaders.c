@@ -106,31 +106,23 @@ static bool has_taker(const struct shares *s)
     return false;
 }
 
-static bool answers(const struct group_ask *a, node_id node)
-{
-    for (size_t i = 0; i < a->n_peers; i++)
-        if (a->peers[i].node == node)
-            return a->peers[i].answers;
-    return false;
-}
-
 /* Returns the healthy voter in the region that leads the fewest tablets; region 0 stands for any.
  * NULL: there is none, or a policy or an operator has chosen the leader. */
 static struct leader_count *successor(struct leaders *l, struct group *g, uint32_t region,
                                       struct shares *s)
 {
     struct leader_count *best = NULL;
-    struct group_ask a;
+    struct group_peers peers;
 
-    members_look(g, &a);
-    for (size_t i = 0; i < a.config.n; i++) {
-        const struct paxos_member *m = &a.config.members[i];
+    group_describe_peers(g, &peers);
+    for (size_t i = 0; i < peers.config.n; i++) {
+        const struct paxos_member *m = &peers.config.members[i];
         struct leader_count *share = share_of(s, m->node);
 
         if (m->preference != 0 && !paxos_member_comes(m))
             return NULL;
-        if (share == NULL || m->part != PAXOS_PART_VOTER || m->witness || !answers(&a, m->node) ||
-            store_is_slow(l->o.store, m->node))
+        if (share == NULL || m->part != PAXOS_PART_VOTER || m->witness ||
+            (peers.silent >> i & 1) != 0 || store_is_slow(l->o.store, m->node))
             continue;
         if ((region == 0 || regions_of(&l->regions, m->node) == region) &&
             (best == NULL || share->n < best->n))
@@ -199,12 +191,12 @@ static size_t find_members(struct leaders *l, node_id out[static STORE_NODES_MAX
 {
     node_id all[STORE_NODES_MAX];
     size_t n_all = store_node_ids(l->o.store, all), n = 0;
-    struct group_ask a;
+    struct group_peers peers;
 
     for (struct group *g = NULL; n + 1 < n_all && (g = next_led(l, g)) != NULL;) {
-        members_look(g, &a);
+        group_describe_peers(g, &peers);
         for (size_t i = 0; i < n_all; i++) {
-            if (all[i] == l->o.node || paxos_config_find(&a.config, all[i]) == NULL)
+            if (all[i] == l->o.node || paxos_config_find(&peers.config, all[i]) == NULL)
                 continue;
             out[n++] = all[i];
             all[i] = l->o.node; /* it is not taken again */

@@ -408,6 +408,13 @@ void group_describe(struct group *g, struct group_report *out)
     out->witness = tablet_is_witness(g->tablet);
 }
 
+void group_describe_peers(struct group *g, struct group_peers *out)
+{
+    pthread_mutex_lock(&g->mu);
+    *out = g->peers;
+    pthread_mutex_unlock(&g->mu);
+}
+
 /* Leadership, on the worker. */
 
 void group_hear_leader(struct group *g, struct ballot ballot)

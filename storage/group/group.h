@@ -186,4 +186,12 @@ struct group_report {
 _Static_assert(PAXOS_MEMBERS_MAX <= 32, "the voters of a report are the bits of a word");
 void group_describe(struct group *g, struct group_report *out);
 
+/* The members after the group's last step. Unlike a question, reading them wakes no group. */
+struct group_peers {
+    struct paxos_config config;
+    /* Only a leader sets these. Bit i stands for config.members[i]. */
+    uint32_t silent, wants_snapshot;
+};
+void group_describe_peers(struct group *g, struct group_peers *out);
+
 #endif

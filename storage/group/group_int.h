@@ -90,13 +90,14 @@ struct group {
     group_id split_from;
     slot_no split_slot;
 
-    pthread_mutex_t mu; /* lock 1: the next seven */
+    pthread_mutex_t mu; /* lock 1: the next eight */
     struct command_list queue;
     size_t n_lazy;      /* of the queue */
     size_t call_at;     /* the worker wants to know when the queue is that long */
     uint64_t open_term; /* commands of it are taken; 0 none */
     tstamp queued_ts;   /* of the last command */
     struct group_report report;
+    struct group_peers peers;
     struct group_ask *asks;
     bool asks_over; /* the worker ends, or has */
 

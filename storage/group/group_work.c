@@ -321,6 +321,31 @@ static void watch_lag(struct group *g)
 /* Without a leader for so long it may have been taken out of the group, and not have heard of it. */
 enum { DESERTED_S = 20 };
 
+static void report_peers_locked(struct group *g, const struct paxos_config *c)
+{
+    struct paxos_peer_view peers[PAXOS_MEMBERS_MAX];
+    struct group_peers *out = &g->peers;
+    size_t n = 0;
+
+    out->config.n = out->silent = out->wants_snapshot = 0;
+    if (c == NULL)
+        return;
+    out->config.joint = c->joint;
+    for (; out->config.n < c->n; out->config.n++)
+        out->config.members[out->config.n] = c->members[out->config.n];
+    if (g->view.role == PAXOS_LEADER)
+        n = paxos_peers(g->paxos, peers, PAXOS_MEMBERS_MAX);
+    for (const struct paxos_peer_view *p = peers; p < peers + n; p++) {
+        const struct paxos_member *m =
+            p->answers && !p->wants_snapshot ? NULL : paxos_config_find(c, p->node);
+
+        if (m == NULL)
+            continue;
+        out->silent |= (uint32_t)!p->answers << (m - c->members);
+        out->wants_snapshot |= (uint32_t)p->wants_snapshot << (m - c->members);
+    }
+}
+
 static void report(struct group *g)
 {
     const struct group_view *v = &g->view;
@@ -355,6 +380,7 @@ static void report(struct group *g)
     g->report.last = v->last;
     g->report.chosen = v->chosen;
     g->report.lease_end = v->lease_end;
+    report_peers_locked(g, c);
     pthread_mutex_unlock(&g->mu);
 }
 

@@ -124,6 +124,8 @@ void leader_each_lock(struct leader *l, bool (*fn)(void *arg, const struct lock_
 {
     struct shown_locks to = {leader_mono(l), fn, arg, leader_range(l)};
 
+    if (leader_rests(l))
+        return;
     leader_lock_mu(l);
     if (each_txn_locked(l, show_away, &to))
         lock_each(l->locks, show_if_here, &to);
@@ -154,6 +156,8 @@ void leader_each_holder(struct leader *l, bool (*fn)(void *arg, const struct lea
 {
     struct shown_holders to = {leader_mono(l), fn, arg};
 
+    if (leader_rests(l)) /* it has no transactions, and its mutex would wake it for the ticker */
+        return;
     leader_lock_mu(l);
     (void)each_txn_locked(l, show_holder, &to); /* all, or as many as are wanted */
     leader_unlock_mu(l);

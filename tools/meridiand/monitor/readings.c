@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
-#include "storage/group/members.h"
+#include "storage/group/group.h"
 #include "tools/meridiand/quorum_watch.h"
 #include "txn/admin/traffic.h"
 
@@ -18,16 +18,14 @@ struct rates_list {
 
 static bool has_unavailable_voter(const struct cluster_info *info, struct group *g)
 {
-    struct group_ask a;
+    struct group_peers peers;
 
-    members_look(g, &a);
-    for (size_t i = 0; i < a.n_peers; i++) {
-        const struct paxos_peer_view *peer = &a.peers[i];
-        const struct paxos_member *member = paxos_config_find(&a.config, peer->node);
+    group_describe_peers(g, &peers);
+    for (size_t i = 0; i < peers.config.n; i++) {
+        const struct paxos_member *m = &peers.config.members[i];
 
-        if (member != NULL && member->part == PAXOS_PART_VOTER &&
-            peer->node != info->options->node &&
-            (peer->wants_snapshot || !rpc_peer_up(info->rpc, peer->node)))
+        if (m->part == PAXOS_PART_VOTER && m->node != info->options->node &&
+            ((peers.wants_snapshot >> i & 1) != 0 || !rpc_peer_up(info->rpc, m->node)))
             return true;
     }
     return false;

@@ -103,14 +103,6 @@ static struct node_member *add_member(struct node_report *r, struct arena *mem, 
     return &r->members[r->n_members++];
 }
 
-static const struct paxos_peer_view *view_of(const struct group_ask *a, node_id node)
-{
-    for (size_t i = 0; i < a->n_peers; i++)
-        if (a->peers[i].node == node)
-            return &a->peers[i];
-    return NULL; /* the leader itself */
-}
-
 static struct tablet_load load_of(const struct cluster_info *info, struct group *g)
 {
     struct load_span s = txn_tablet_load(info->space, group_number(g));
@@ -126,18 +118,17 @@ static void count_led(const struct cluster_info *info, struct group *g, struct n
                       struct arena *mem, size_t *cap)
 {
     struct tablet_size size;
-    struct group_ask a;
+    struct group_peers peers;
 
-    members_look(g, &a);
+    group_describe_peers(g, &peers);
     tablet_size(group_tablet(g), bytes_of(NULL, 0), NULL, &size);
     if (!tablet_range(group_tablet(g))->none)
         r->tablets[r->n_tablets++] =
             (struct node_tablet){group_number(g), tablet_range(group_tablet(g))->start,
                                  size.known ? size.bytes : 0, load_of(info, g)};
     r->unmeasured |= !size.known && !tablet_range(group_tablet(g))->none;
-    for (size_t i = 0; i < a.config.n; i++) {
-        const struct paxos_member *is = &a.config.members[i];
-        const struct paxos_peer_view *view = view_of(&a, is->node);
+    for (size_t i = 0; i < peers.config.n; i++) {
+        const struct paxos_member *is = &peers.config.members[i];
         struct node_seen *s = seen(r, is->node);
         struct node_member m = {.group = group_number(g),
                                 .node = is->node,
@@ -148,8 +139,8 @@ static void count_led(const struct cluster_info *info, struct group *g, struct n
                                 .comes = paxos_member_comes(is),
                                 .asked =
                                     paxos_member_comes(is) && is->preference == MEMBERS_BY_HAND,
-                                .silent = view != NULL && !view->answers,
-                                .waits = view != NULL && view->wants_snapshot};
+                                .silent = (peers.silent >> i & 1) != 0,
+                                .waits = (peers.wants_snapshot >> i & 1) != 0};
 
         if (is->part != PAXOS_PART_NONE) /* it leaves */
             *add_member(r, mem, cap) = m;
