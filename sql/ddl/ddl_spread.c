@@ -5,6 +5,9 @@
 #include "txn/admin/admin.h"
 #include "txn/admin/distance.h"
 #include "txn/admin/shown.h"
+#include "txn/admin/tablet_list.h"
+
+enum { MANY_TABLETS = 16 }; /* from one node, each would cost a round trip, however small it is */
 
 /* The checks of an exclusion constraint lock wide spans of its index, so pieces that fill one would
  * only wait for each other. */
@@ -31,11 +34,16 @@ static enum status is_worth_spreading(const struct ddl_env *env, struct job_slic
     const struct ddl_env limited = {
         .space = env->space, .cancel = s->stop, .deadline_mono_ns = s->deadline_mono_ns};
     struct txn_tablet first;
+    struct txn_tablets all;
     enum status st;
 
     TRY(txn_tablet_at(env->space, keys.start, &how, s->mem, &first, err));
     if (key_end_below(first.end, keys.end) || is_led_far_away(env->space, &first))
         TRY(ddl_has_rows(&limited, t, DDL_LARGE_TABLE_ROWS, out, err));
+    if (!*out && key_end_below(first.end, keys.end)) {
+        TRY(txn_tablets_in(env->space, keys, &how, s->mem, &all, err));
+        *out = all.n >= MANY_TABLETS;
+    }
 out:
     return st;
 }

@@ -18,6 +18,8 @@ enum {
     /* Only the first pieces of the list are assigned. That bounds the size of the job's row. */
     WINDOW_PIECES = 2048,
     WINDOW_KEY_BYTES = 256 * 1024,
+    JOINED_BYTES = 1024 * 1024, /* small tablets share a piece up to this size and number */
+    JOINED_TABLETS = 64,
     NODE_PIECES_MAX = 128, /* in one assignment */
     LOCATION_S = 60, /* after that, the leader of a piece that has not started is found again */
     REPLY_MS = 5 * PIECE_POLL_MS,
@@ -41,6 +43,7 @@ struct job_spread {
     struct buf final_at;
     void (*take_result)(void *arg, struct bytes result);
     void *arg;
+    bool joins_small;
     struct piece_list list;
     uint64_t run, n_ids;
     struct job_calls *calls; /* owned */
@@ -141,6 +144,7 @@ enum status job_spread_open(struct job_task *task, const struct job_spread_order
     spread->task = task;
     spread->take_result = order->take_result;
     spread->arg = order->arg;
+    spread->joins_small = order->joins_small;
     spread->list = list;
     spread->run = (j->o.incarnation << 32) + atomic_fetch_add(&j->n_spreads, 1);
     spread->calls = job_calls_new(piece_host_rpc(j));
@@ -167,6 +171,21 @@ static bool needs_leader(const struct piece *p, int64_t now)
 {
     return p->located_mono == 0 ||
            (!p->is_started && now - p->located_mono > LOCATION_S * (int64_t)NS_PER_S);
+}
+
+/* Returns the last tablet of a piece that begins in tablet i. A piece costs a thread, a report and
+ * a few commits, which is more than the rows of a small tablet do. */
+static const struct txn_tablet *last_of_piece(const struct job_spread *spread,
+                                              const struct txn_tablets *all, size_t i)
+{
+    const struct txn_tablet *first = &all->items[i], *t = first;
+    uint64_t bytes = t->bytes;
+
+    while (spread->joins_small && t + 1 < all->items + all->n && t + 1 - first < JOINED_TABLETS &&
+           t[0].measured && t[1].measured && t[1].leader == first->leader &&
+           bytes_eq(t[0].end, t[1].start) && bytes + t[1].bytes <= JOINED_BYTES)
+        bytes += (++t)->bytes;
+    return t;
 }
 
 /* A piece that has begun is not cut, because its position belongs to the kind. One that stays on
@@ -210,7 +229,7 @@ static enum status find_leaders(struct job_spread *spread, struct err *err)
         if (!needs_leader(p, now))
             continue;
         ASSERT(i < tablets.n);
-        assign(spread, p, &tablets.items[i], now);
+        assign(spread, p, last_of_piece(spread, &tablets, i), now);
     }
 out:
     ARRAY_FINI(&spans);
@@ -432,7 +451,8 @@ enum status job_spread_step(struct job_slice *s, struct key_span keys, struct by
                                            .args = s->job.args,
                                            .keys = keys,
                                            .saved = s->job.at,
-                                           .final_at = final_at};
+                                           .final_at = final_at,
+                                           .joins_small = true};
     struct job_task *task = s->task;
     enum status st;
 

@@ -27,6 +27,7 @@ struct job_spread_order {
      * be saved together with the list. May be NULL. */
     void (*take_result)(void *arg, struct bytes result);
     void *arg;
+    bool joins_small; /* small neighbours with one leader may share a piece */
 };
 
 struct job_spread_state {

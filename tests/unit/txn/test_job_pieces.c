@@ -21,6 +21,7 @@ static struct runner {
 /* A slice for one of these keys fails after job_save(), or fails for good. */
 static _Atomic char held_key, bad_key;
 static atomic_int n_slices[KEYS];
+static _Atomic char piece_ends[KEYS]; /* of the piece that wrote each key */
 
 static enum status write_next_key(void *arg, struct job_slice *s, struct err *err)
 {
@@ -49,6 +50,7 @@ static enum status write_next_key(void *arg, struct job_slice *s, struct err *er
         TRY(err_set(err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "the test holds it"));
     TRY(txn_commit_wait(t, NULL, err));
     n_slices[key[0] - 'a']++;
+    piece_ends[key[0] - 'a'] = (char)span->end.ptr[0];
 out:
     txn_free(t);
     return st;
@@ -210,6 +212,32 @@ static void every_tablet_is_done_by_its_leader(void **state)
     assert_true(has_progress(&(struct progress){id, KEYS, ""}));
 }
 
+static bool is_measured(void *key)
+{
+    struct txn_tablet tablet;
+    struct arena mem;
+    bool is;
+
+    arena_init(&mem, 0);
+    is = txn_tablet_at(world_space(&w, 0), bytes_str(key), NULL, &mem, &tablet, NULL) == ST_OK &&
+         tablet.measured;
+    arena_fini(&mem);
+    return is;
+}
+
+static void small_neighbours_of_one_leader_share_a_piece(void **state)
+{
+    struct err err;
+
+    (void)state;
+    must(txn_split(world_space(&w, 0), bytes_str("d"), true, NULL, &err), &err);
+    world_wait(is_measured, (char[]){"c"}, "the left half has a size");
+    world_wait(is_measured, (char[]){"d"}, "the right half has a size");
+    must(await_job(0, make_job(0), &err), &err);
+    assert_string_equal(values(0), "112233112233");
+    assert_int_equal(piece_ends['c' - 'a'], 'e');
+}
+
 /* "l" is the last key of node 3's last piece. */
 static void slice_that_does_not_commit_is_not_counted(void **state)
 {
@@ -312,6 +340,8 @@ int main(void)
 {
 #define T(name, setup) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(small_neighbours_of_one_leader_share_a_piece, setup_calm,
+                                        teardown),
         T(every_tablet_is_done_by_its_leader, setup_calm),
         T(slice_that_does_not_commit_is_not_counted, setup_calm),
         T(job_and_pieces_of_a_dead_node_go_on_from_what_was_saved, setup_for_crash),
