@@ -6,11 +6,15 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/fork_join.h"
 #include "storage/group/members.h"
 #include "txn/admin/dropped_spans.h"
 #include "txn/admin/tablet_list.h"
+#include "txn/rpc/op_time.h"
 
 enum { MEMBERS_WAIT_S = 10, LINK_WAIT_S = 5, LINK_POLL_MS = 20 };
+/* A tablet takes a few round trips, so many are read at once. */
+enum { READERS_MAX = 64, BATCH_TABLETS = 1024 };
 
 struct node_sum {
     node_id node;
@@ -30,6 +34,21 @@ struct comparison {
 struct replica_digest {
     node_id node;
     struct mvcc_digest digest;
+};
+
+struct tablet_reading {
+    struct replica_digest replicas[PAXOS_MEMBERS_MAX];
+    size_t n;
+    enum status st;
+    struct err err;
+};
+
+struct batch {
+    const struct comparison *c;
+    const struct txn_patience *how;
+    const struct txn_tablet *tablets;
+    struct tablet_reading *readings; /* one for each tablet */
+    _Atomic bool has_failed;         /* the remaining tablets are not read */
 };
 
 static struct node_sum *sum_of(struct comparison *c, node_id node)
@@ -132,15 +151,13 @@ static enum status read_replica(const struct comparison *c, const struct txn_tab
                          "date or has been replaced.");
 }
 
-static enum status compare_tablet(struct comparison *c, const struct txn_tablet *tablet,
-                                  struct err *err)
+static enum status read_tablet(const struct comparison *c, const struct txn_tablet *tablet,
+                               struct tablet_reading *out, struct err *err)
 {
     struct members_wait wait = {.deadline_mono_ns =
                                     mono_now() + MEMBERS_WAIT_S * (int64_t)NS_PER_S};
     struct group *g = members_elsewhere(c->info->store, tablet->group, tablet->leader);
-    struct replica_digest replicas[PAXOS_MEMBERS_MAX] = {0};
     struct group_ask members;
-    size_t n = 0;
     enum status st;
 
     TRY(members_ask(g, &wait, &members, err));
@@ -150,12 +167,53 @@ static enum status compare_tablet(struct comparison *c, const struct txn_tablet 
         /* A replica that is being added may not have rows yet; one that leaves may lose them. */
         if (m->witness || m->part == PAXOS_PART_NONE || paxos_member_comes(m))
             continue;
-        replicas[n].node = m->node;
-        TRY(read_replica(c, tablet, &replicas[n++], err));
+        out->replicas[out->n].node = m->node;
+        TRY(read_replica(c, tablet, &out->replicas[out->n++], err));
     }
-    add_tablet(c, tablet->group, replicas, n);
 out:
     members_forget(g);
+    return st;
+}
+
+static void read_one_of_batch(void *arg, size_t i)
+{
+    struct batch *b = arg;
+    struct tablet_reading *r = &b->readings[i];
+
+    *r = (struct tablet_reading){.st = ST_OK};
+    if (b->has_failed)
+        return;
+    r->st = txn_check_patience(b->c->info->space, b->how, &r->err);
+    if (r->st == ST_OK)
+        r->st = read_tablet(b->c, &b->tablets[i], r, &r->err);
+    if (r->st != ST_OK)
+        b->has_failed = true;
+}
+
+static enum status compare_tablets(struct comparison *c, const struct txn_tablets *all,
+                                   const struct txn_patience *how, struct err *err)
+{
+    const size_t n_max = all->n < BATCH_TABLETS ? all->n : BATCH_TABLETS;
+    struct fork_join *readers =
+        fork_join_new(n_max < READERS_MAX ? (unsigned)n_max - 1 : READERS_MAX - 1, "mrd-digest");
+    struct batch b = {.c = c, .how = how, .readings = xcalloc(n_max, sizeof *b.readings)};
+    enum status st = ST_OK;
+
+    for (size_t first = 0; st == ST_OK && first < all->n; first += n_max) {
+        const size_t n = all->n - first < n_max ? all->n - first : n_max;
+
+        b.tablets = &all->items[first];
+        (void)fork_join_run(readers, read_one_of_batch, &b, n); /* any thread will do */
+        for (size_t i = 0; st == ST_OK && i < n; i++) {
+            st = b.readings[i].st;
+            if (st == ST_OK)
+                add_tablet(c, b.tablets[i].group, b.readings[i].replicas, b.readings[i].n);
+            else
+                *err = b.readings[i].err;
+        }
+    }
+    fork_join_free(readers);
+    free(b.readings);
     return st;
 }
 
@@ -192,8 +250,7 @@ enum status replica_digest_rows(const struct cluster_info *info, const struct tx
     TRY(txn_stable_ts(info->space, &c.ts, err));
     TRY(list_dropped(&c, how, &mem, err));
     TRY(txn_tablets_in(info->space, (struct key_span){0}, how, &mem, &tablets, err));
-    for (size_t i = 0; i < tablets.n; i++)
-        TRY(compare_tablet(&c, &tablets.items[i], err));
+    TRY(compare_tablets(&c, &tablets, how, err));
     ASSERT(c.n_nodes > 0); /* every tablet has a leader with data */
     qsort(c.nodes, c.n_nodes, sizeof *c.nodes, by_node);
     for (size_t i = 0; i < c.n_nodes; i++)
