@@ -275,7 +275,8 @@ struct txn_scan_options {
      * What comes from there is filtered here as well. NULL, or empty bytes: rows come whole. */
     struct bytes (*filter_packed)(void *arg);
     /* Of a scan that goes forward, without a limit, and that one slice does not answer (T28): */
-    /* Tablets that are still to come may be read meanwhile, by other threads, where it takes no locks. They ask the packed filter. */
+    /* Tablets that are still to come may be read meanwhile, by other threads, where it takes no locks. They ask the packed filter.
+     * A run of small tablets may also be locked at once (T45). */
     bool read_ahead;
     /* Rows may come as summaries instead (txn_reducers), each row in exactly one way. Asked with filter_arg before each slice; the bytes are good until
      * the scan is closed. Empty: no more summaries are wanted, though some may still come. NULL: none ever does. */

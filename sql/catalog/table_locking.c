@@ -43,8 +43,11 @@ static bool skip_range(void *arg, struct bytes key, struct buf *out_start, struc
 static enum status lock_range(struct txn *txn, struct bytes prefix, enum txn_lock lock,
                               bool admits_lockers, struct err *err)
 {
-    struct txn_scan_options range = {
-        .start = prefix, .lock = lock, .filter = reject_row, .skip = skip_range};
+    struct txn_scan_options range = {.start = prefix,
+                                     .lock = lock,
+                                     .filter = reject_row,
+                                     .skip = skip_range,
+                                     .read_ahead = true};
     struct txn_scan *scan = NULL;
     struct bytes key, value;
     struct buf end = {0};

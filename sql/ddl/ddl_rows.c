@@ -247,7 +247,7 @@ static enum status too_large(const struct alter *a, enum status st, struct err *
 static enum status scan_table(struct txn *txn, const struct table *t, enum txn_lock lock,
                               uint64_t limit, struct txn_scan **out, struct err *err)
 {
-    struct txn_scan_options o = {.lock = lock, .limit = limit};
+    struct txn_scan_options o = {.lock = lock, .limit = limit, .read_ahead = limit == 0};
     struct buf start = {0}, end = {0};
     enum status st;
 

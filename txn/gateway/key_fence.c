@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "txn/admin/version.h"
+#include "txn/gateway/scattered_gets.h"
 #include "txn/space_int.h"
 
 void txn_fence_refer_early(struct txn *t)
@@ -44,7 +45,7 @@ enum status txn_fence_keys(struct txn *t, struct mvcc_item *keys, size_t n, stru
                            tstamp *out_ts, struct err *err)
 {
     bool supported = version_allows(txn_cluster_version(t->s), FEATURE_BATCHED_READS);
-    size_t n_shared = 0;
+    size_t n_shared = 0, at = 0;
     tstamp ts = 0;
     enum status st = ST_OK;
 
@@ -55,7 +56,10 @@ enum status txn_fence_keys(struct txn *t, struct mvcc_item *keys, size_t n, stru
         if (needs_lock(t, keys[i].key) && !MUTATED(fence_without_lock))
             keys[n_shared++] = keys[i];
     }
-    for (size_t at = 0, got; at < n_shared; at += got) {
+    if (supported && gets_are_scattered(t, keys, n_shared, LOCK_EXCLUSIVE, TXN_KEY_ORDER))
+        TRY(fence_fan_out(t, keys, n_shared, &at, &ts, err));
+    ts = MUTATED(fence_at_gateway_clock) ? 0 : ts;
+    for (size_t got; at < n_shared; at += got) {
         size_t count = n_shared - at < TXN_GETS_MAX ? n_shared - at : TXN_GETS_MAX;
 
         TRY(supported ? lock_some(t, &keys[at], count, &got, &ts, err)

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "txn/gateway/prefetch_cache.h"
+#include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
 
 enum {
@@ -96,6 +98,7 @@ static void ask(struct txn *t, struct leader *replica, struct bytes key)
     }
     wanted = take_answer(&q, op_run(&q.op, NULL));
     txn_tell_meter(t, 0, q.op.n_calls);
+    t->n_calls += q.op.n_calls; /* a join that takes one for each row starts to batch its reads */
     if (wanted != 0)
         ask_for_others(t->s, replica, key, wanted);
     op_fini(&q.op);
@@ -153,12 +156,25 @@ void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum tx
         t->n_journeys = 1;
 }
 
+void txn_ready_replica(struct txn *t, struct bytes key, struct bytes next)
+{
+    struct group *g = store_group_at(t->s->o.store, key);
+    struct leader *l = g != NULL ? space_leader(g) : NULL;
+
+    if (l != NULL && group_is_member(g) && range_holds(tablet_range(group_tablet(g)), next) &&
+        tablet_safe_ts(group_tablet(g)) < t->read_ts && leader_term(l) == 0 &&
+        !leader_refuses_points(l) && leader_wants_point(l, t->read_ts))
+        ask_for_others(t->s, l, key, t->read_ts);
+}
+
 struct group *txn_replica_of(struct txn *t, struct bytes start, struct bytes end, bool below)
 {
     struct group *g;
     struct leader *l;
 
-    if (t->n_journeys == 0)
+    if (t->n_journeys == 0 || (t->prefetch != NULL && prefetch_takes(t, start)) ||
+        txn_check_patience(t->s, &(struct txn_patience){t->deadline_mono_ns, t->cancel}, NULL) !=
+            ST_OK)
         return NULL;
     g = below ? store_group_below(t->s->o.store, end) : store_group_at(t->s->o.store, start);
     if (g == NULL || !group_is_member(g) || !group_keeps(g, t->read_ts, start, end))

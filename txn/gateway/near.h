@@ -12,5 +12,8 @@
  * both keys lie in one tablet that another node leads, the first may already use the replica on
  * this node, which saves a request. Never changes a result. */
 void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum txn_lock lock);
+/* If both keys lie in one replica here, asks its leader in the background, so that the replica can
+ * serve the transaction's later reads. */
+void txn_ready_replica(struct txn *t, struct bytes key, struct bytes next);
 
 #endif

@@ -12,11 +12,15 @@
 #include "storage/mvcc/large_format.h"
 #include "txn/admin/version.h"
 #include "txn/core/keytree.h"
+#include "txn/gateway/near.h"
+#include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/scattered_gets.h"
+#include "txn/gateway/txn_fan_out.h"
 #include "txn/space_int.h"
 
 enum {
+    SCATTERED_TABLETS_MIN = 4,             /* spans in fewer are requested in turn */
     GENERATION_MIN_BYTES = 512 * 1024,     /* a batch that finds more starts a new generation */
     GENERATION_MAX_BYTES = 2 * 1024 * 1024 /* no more is fetched into one generation */
 };
@@ -172,6 +176,19 @@ static struct entry *find(struct prefetch *p, const struct read_kind *kind, stru
     return NULL;
 }
 
+bool prefetch_takes(const struct txn *t, struct bytes key)
+{
+    const struct prefetch *p = t->prefetch;
+
+    for (size_t i = 0; i < 2; i++) {
+        const struct keynode *n = keytree_find(&p->generations[i].entries, key);
+
+        if (n != NULL && bytes_eq(n->key, key))
+            return true;
+    }
+    return p->recording;
+}
+
 /* Queueing */
 
 /* Returns whether each read of this kind is a request to another node that can be batched. */
@@ -306,24 +323,124 @@ static size_t take_slices(struct entry *const *entries, const struct answer *a)
     return n;
 }
 
+/* Asks for the first entries, as many as fit into a request. `spans` has room for them. */
+static void init_spans(struct txn *t, struct entry *const *entries, size_t n,
+                       struct key_span *spans, struct op *op)
+{
+    uint64_t limit = entries[0]->kind.limit;
+
+    op_for(t, &entries[0]->kind, op);
+    op->rq.max_rows =
+        limit > 0 && limit < REQUEST_SLICE_ROWS ? (uint32_t)limit : REQUEST_SLICE_ROWS;
+    op->rq.spans = spans;
+    op->rq.n_spans = n < REQUEST_SPANS_MAX ? n : REQUEST_SPANS_MAX;
+    for (size_t i = 0; i < op->rq.n_spans; i++)
+        spans[i] = (struct key_span){entries[i]->node.key, entries[i]->end};
+}
+
+/* Entries of one kind, in key order. Each is requested from the tablet in which it starts. */
+struct scattered_spans {
+    struct txn *t;
+    struct entry *const *entries;
+    size_t n;
+};
+
+/* Returns the first entry without an answer that starts at or above the key, or n. */
+static size_t first_open(const struct scattered_spans *s, struct bytes key)
+{
+    size_t low = 0, high = s->n;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (bytes_cmp(s->entries[middle]->node.key, key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    while (low < s->n && s->entries[low]->answered)
+        low++;
+    return low;
+}
+
+static bool skip_to_span(void *arg, struct key_span *io_keys)
+{
+    const struct scattered_spans *s = arg;
+    size_t i = first_open(s, io_keys->start);
+
+    if (i < s->n)
+        io_keys->start = s->entries[i]->node.key;
+    return i < s->n;
+}
+
+static bool prepare_spans(void *arg, struct key_span keys, struct async_op *a)
+{
+    const struct scattered_spans *s = arg;
+    size_t first = first_open(s, keys.start), n = 0;
+
+    if (s->t->prefetch->current->mem.used >= GENERATION_MAX_BYTES)
+        return false;
+    while (first + n < s->n && key_before_end(s->entries[first + n]->node.key, keys.end))
+        n++;
+    ASSERT(n > 0);
+    init_spans(s->t, &s->entries[first], n, arena_alloc(&a->mem, n * sizeof keys), &a->op);
+    return true;
+}
+
+static void take_spans(void *arg, const struct op *op, struct key_span *io_covered)
+{
+    const struct scattered_spans *s = arg;
+    struct answer copy = {.mem = &s->t->prefetch->current->mem};
+    size_t next = first_open(s, io_covered->start);
+
+    for (size_t i = 0; i < op->a.n_rows; i++)
+        answer_add(&copy, op->a.rows[i].key, op->a.rows[i].ts, op->a.rows[i].value);
+    next += take_slices(&s->entries[next], &copy);
+    answer_fini(&copy);
+    if (next < s->n)
+        io_covered->end = key_end_min(io_covered->end, s->entries[next]->node.key);
+}
+
+/* Answers as many of the first entries as it can without a wait, if they lie in many tablets. */
+static enum status fetch_scattered_spans(struct txn *t, struct entry *const *entries, size_t n,
+                                         size_t *out_n, struct err *err)
+{
+    struct scattered_spans s = {t, entries, n};
+    const struct ordered_work work = {&s, entries[0]->kind.mode, skip_to_span, prepare_spans,
+                                      take_spans};
+    const struct key_span keys = {entries[0]->node.key, entries[n - 1]->end};
+    struct buf end = {0};
+    enum status st = ST_OK;
+
+    *out_n = 0;
+    if (n < SCATTERED_TABLETS_MIN || !txn_may_fan_out_in_order(t, work.mode) ||
+        !txn_is_scattered(t, keys, work.mode, SCATTERED_TABLETS_MIN, skip_to_span, &s))
+        return ST_OK;
+    st = ordered_fan_out(t, keys, &work, &end, err);
+    while (st == ST_OK && *out_n < n && entries[*out_n]->answered)
+        ++*out_n;
+    for (size_t i = *out_n; i < n; i++)
+        entries[i]->answered = false;
+    buf_fini(&end);
+    return st;
+}
+
 /* As fetch_keys(), for spans. */
 static enum status fetch_spans(struct txn *t, struct entry *const *entries, size_t n, size_t *out_n,
                                struct err *err)
 {
     struct key_span spans[REQUEST_SPANS_MAX];
-    uint64_t limit = entries[0]->kind.limit;
     struct op op;
-    enum status st = ST_OK;
+    size_t n_done;
+    enum status st = fetch_scattered_spans(t, entries, n, &n_done, err);
 
-    op_for(t, &entries[0]->kind, &op);
-    op.rq.max_rows = limit > 0 && limit < REQUEST_SLICE_ROWS ? (uint32_t)limit : REQUEST_SLICE_ROWS;
-    op.rq.spans = spans;
-    op.rq.n_spans = n < REQUEST_SPANS_MAX ? n : REQUEST_SPANS_MAX;
-    for (size_t i = 0; i < op.rq.n_spans; i++)
-        spans[i] = (struct key_span){entries[i]->node.key, entries[i]->end};
+    *out_n = n_done;
+    if (st != ST_OK || n_done == n || t->prefetch->current->mem.used >= GENERATION_MAX_BYTES)
+        return st;
+    init_spans(t, &entries[n_done], n - n_done, spans, &op); /* this one may wait */
     TRY(txn_op_run(t, &op, err));
-    *out_n = take_slices(entries, &op.a);
-    ASSERT(*out_n > 0 && *out_n <= op.rq.n_spans);
+    *out_n += take_slices(&entries[n_done], &op.a);
+    ASSERT(*out_n > n_done && *out_n <= n_done + op.rq.n_spans);
 out:
     op_fini(&op);
     return st;
@@ -359,6 +476,8 @@ enum status txn_prefetch_fetch(struct txn *t, size_t *out_n, struct err *err)
         if (kind->mode != 0)
             TRY(txn_validate(t, err));
         TRY((kind->scan ? fetch_spans : fetch_keys)(t, next, run_end - done, &got, err));
+        for (size_t i = 1; kind->mode == 0 && i < got; i++)
+            txn_ready_replica(t, next[i - 1]->node.key, next[i]->node.key);
     }
 out:
     p->fetching = false;

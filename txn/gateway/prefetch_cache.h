@@ -14,5 +14,7 @@
 bool prefetch_answer(struct txn *t, struct request *rq, struct answer *a, enum status *out_st);
 /* Drops all answers, because their locks may be released. Requires t->prefetch != NULL. */
 void prefetch_forget(struct txn *t);
+/* Returns whether a read that starts at the key is being queued, or probably has an answer here. */
+bool prefetch_takes(const struct txn *t, struct bytes key);
 
 #endif

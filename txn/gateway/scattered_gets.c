@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/txn_fan_out.h"
 #include "txn/gateway/unlock.h"
@@ -19,7 +20,7 @@ enum {
     VALUE_BYTES_MAX = 4 * 1024 * 1024, /* after which gets_run_scattered() requests no more */
     /* A refusal costs milliseconds, so in a local network a few tablets are locked in order. */
     NEAR_TABLETS_MIN = 4,
-    REFUSALS_MAX = 2 /* a transaction that has met so many locks in order from then on */
+    PAST_TABLETS_MIN = 8 /* T23: fewer are read at their nearest replicas, not at the leaders */
 };
 
 struct keys {
@@ -95,22 +96,24 @@ bool gets_are_scattered(struct txn *t, const struct mvcc_item *items, size_t n, 
 {
     bool in_order = mode != 0 && order == TXN_KEY_ORDER;
     bool is_near = t->s->o.hand == NULL && txn_batch_scale(t) == 1;
+    bool is_past = mode == 0 && t->past;
+    size_t least = is_past ? PAST_TABLETS_MIN : in_order && is_near ? NEAR_TABLETS_MIN : 2;
     struct keys k = {items, n, NULL};
     struct buf end = {0};
     bool is_scattered;
 
     if (n < 2 || (order == TXN_KEY_ORDER && !txn_is_remote(t, items[0].key, mode)))
         return false;
-    if (mode == 0 && t->past) /* T23: the nearest replica serves it, not the leader */
+    if (is_past && (order != TXN_KEY_ORDER || !txn_may_fan_out_in_order(t, 0)))
         return false;
     if (order == TXN_KEY_ORDER && t->has_large_values)
         return false;
-    if (in_order && (t->n_refusals >= REFUSALS_MAX || !txn_may_unlock(t)))
+    if (in_order && !txn_may_fan_out_in_order(t, mode))
         return false;
     buf_assign(&end, items[n - 1].key);
     buf_put_u8(&end, 0);
     is_scattered = txn_is_scattered(t, (struct key_span){items[0].key, buf_bytes(&end)}, mode,
-                                    in_order && is_near ? NEAR_TABLETS_MIN : 2, skip_to_key, &k);
+                                    least, skip_to_key, &k);
     buf_fini(&end);
     return is_scattered;
 }
@@ -138,6 +141,8 @@ static bool prepare_gets(void *arg, struct key_span keys, struct async_op *a)
         rq->ref.terms.savepoint = g->savepoint;
     if (rq->mode != 0)
         txn_prepare_no_wait(g->t, &a->op);
+    else
+        txn_limit_past_read(g->t, &a->op);
     return true;
 }
 
@@ -172,7 +177,8 @@ static enum status take_gets(void *arg, const struct op *op, struct key_span *io
     if (!txn_take_answer(g->t, op, g->asked)) {
         if (g->savepoint != 0 && first < g->wanted.n)
             g->wanted.n = first;
-        return locks ? ST_OK : op_result(op, err);
+        g->t->n_refusals += g->t->past;
+        return locks || g->t->past ? ST_OK : op_result(op, err);
     }
     copy_answer(g, op, first);
     if (next < all.n)
@@ -266,6 +272,59 @@ enum status gets_run_scattered(struct txn *t, struct op *op, struct err *err)
     }
     op->a.n_got += got;
 out:
+    free(answered);
+    return st;
+}
+
+/* Key fences (T30) */
+
+struct fence {
+    struct keys wanted; /* first, for skip_to_key() */
+    struct txn *t;
+    bool *answered;
+    tstamp ts;
+};
+
+static bool prepare_fence(void *arg, struct key_span keys, struct async_op *a)
+{
+    const struct fence *f = arg;
+    const struct keys *k = &f->wanted;
+    size_t first = first_open(k, keys.start);
+    size_t end = keys.end.len == 0 ? k->n : lower_bound(k->items, k->n, keys.end);
+    struct request *rq = &a->op.rq;
+
+    ASSERT(first < end);
+    txn_op_init(f->t, &a->op, REQUEST_LOCK_KEYS, LOCK_EXCLUSIVE);
+    rq->n_items = end - first < TXN_GETS_MAX ? end - first : TXN_GETS_MAX;
+    rq->items = arena_alloc(&a->mem, rq->n_items * sizeof *rq->items);
+    memcpy(rq->items, &k->items[first], rq->n_items * sizeof *rq->items);
+    return true;
+}
+
+static void take_fence(void *arg, const struct op *op, struct key_span *io_covered)
+{
+    struct fence *f = arg;
+    size_t next = first_open(&f->wanted, io_covered->start);
+
+    for (size_t i = 0; i < op->a.n_got; i++)
+        f->answered[next++] = true;
+    if (next < f->wanted.n)
+        io_covered->end = key_end_min(io_covered->end, f->wanted.items[next].key);
+    f->ts = op->a.ts > f->ts ? op->a.ts : f->ts;
+}
+
+enum status fence_fan_out(struct txn *t, const struct mvcc_item *keys, size_t n, size_t *out_n,
+                          tstamp *out_ts, struct err *err)
+{
+    bool *answered = xcalloc(n, sizeof *answered);
+    struct fence f = {{keys, n, answered}, t, answered, 0};
+    const struct ordered_work work = {&f, LOCK_EXCLUSIVE, skip_to_key, prepare_fence, take_fence};
+    struct buf end = {0};
+    enum status st = ordered_fan_out(t, (struct key_span){.start = keys[0].key}, &work, &end, err);
+
+    *out_n = first_open(&f.wanted, keys[0].key);
+    *out_ts = f.ts;
+    buf_fini(&end);
     free(answered);
     return st;
 }

@@ -24,5 +24,9 @@ enum status gets_fan_out(struct txn *t, const struct op *like, struct txn_bulk *
 
 /* Does what txn_op_run() does with a REQUEST_GETS for which gets_are_scattered(). */
 enum status gets_run_scattered(struct txn *t, struct op *op, struct err *err) MRD_CHECKED;
+/* Sends REQUEST_LOCK_KEYS for sorted keys, and locks the first *out_n of them, as many as need no
+ * wait. *out_ts is the highest timestamp that a leader has reported. */
+enum status fence_fan_out(struct txn *t, const struct mvcc_item *keys, size_t n, size_t *out_n,
+                          tstamp *out_ts, struct err *err) MRD_CHECKED;
 
 #endif

@@ -5,7 +5,7 @@
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/route_fetch.h"
 
-enum { NO_WAIT_MS = 1, NO_LEADER_MS = 1000, ROUND_TRIPS = 4 };
+enum { NO_WAIT_MS = 1, NO_LEADER_MS = 1000, PAST_MS = 200, ROUND_TRIPS = 4 };
 
 bool txn_is_remote(const struct txn *t, struct bytes key, int mode)
 {
@@ -41,11 +41,22 @@ bool txn_is_scattered(struct txn *t, struct key_span keys, int mode, size_t leas
     return n_remote == least;
 }
 
+static void limit_to(struct op *op, int64_t ms)
+{
+    op->deadline_mono_ns =
+        space_mono(op->s) + ms * NS_PER_MS + ROUND_TRIPS * atomic_load(&op->s->farthest_rtt_ns);
+}
+
 /* A tablet without a leader must not keep the transaction's other locks out of order for long. */
 static void limit_search(struct op *op)
 {
-    op->deadline_mono_ns = space_mono(op->s) + NO_LEADER_MS * (int64_t)NS_PER_MS +
-                           ROUND_TRIPS * atomic_load(&op->s->farthest_rtt_ns);
+    limit_to(op, NO_LEADER_MS);
+}
+
+void txn_limit_past_read(const struct txn *t, struct op *op)
+{
+    if (t->past)
+        limit_to(op, PAST_MS);
 }
 
 void txn_prepare_no_wait(struct txn *t, struct op *op)

@@ -19,6 +19,8 @@ bool txn_is_scattered(struct txn *t, struct key_span keys, int mode, size_t leas
 
 /* Addresses an initialized request for locks, and keeps it from waiting for them. */
 void txn_prepare_no_wait(struct txn *t, struct op *op);
+/* T23: keeps a read of the past from waiting long for a leader, since other replicas can answer. */
+void txn_limit_past_read(const struct txn *t, struct op *op);
 /* Records in the transaction what a request has read and locked. One that has failed may hold locks
  * too. It began after `asked`. Returns whether its answer may be used. */
 bool txn_take_answer(struct txn *t, const struct op *op, tstamp asked);

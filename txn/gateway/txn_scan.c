@@ -4,12 +4,16 @@
 #include "base/check.h"
 #include "txn/gateway/collector.h"
 #include "txn/gateway/large.h"
+#include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/private.h"
 #include "txn/gateway/read_ahead.h"
 #include "txn/gateway/remote_slices.h"
 #include "txn/gateway/row_locks.h"
+#include "txn/gateway/txn_fan_out.h"
 #include "txn/key_slack.h"
 #include "txn/space_int.h"
+
+enum { HOPS_MIN = 2 }; /* slices in a row that end at another node's tablet, before a fan-out */
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
 static const uint8_t ALL_ONES[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -31,6 +35,9 @@ struct txn_scan {
     bool is_long;     /* its first slice has not answered it */
     bool is_costly;   /* a tablet took more than one slice, or a message */
     bool may_fan_out; /* it has not decided yet */
+    bool may_hop;     /* a run of small tablets may start a fan-out */
+    bool reads_all;   /* the caller does not expect to stop early */
+    unsigned n_hops;  /* the last slices that have ended where another node's tablet begins */
     struct read_ahead ahead;
     struct remote_slices *remote; /* owned, or NULL */
     uint64_t limit;               /* of a skip scan: what is left of it, at least 1 */
@@ -101,8 +108,10 @@ static void allow_parallel(struct txn_scan *sc, const struct txn_scan_options *o
     bool wants_keys = t->mode == TXN_READ_WRITE && t->isolation == TXN_SERIALIZABLE &&
                       t->lockless && t->wants != NULL && t->wants->n > 0;
 
+    sc->may_hop = sc->t == t && o->start.len > 0 && o->end.len > 0;
     if (sc->t != t || o->reverse || o->limit != 0)
         return;
+    sc->reads_all = o->read_ahead;
     sc->may_read_ahead = o->read_ahead && o->end.len > 0 && t->s->lane_pool != NULL;
     /* T23: the nearest replicas serve a read of the past, not the leaders. */
     sc->may_fan_out = o->read_ahead && o->end.len > 0 && !t->past;
@@ -177,7 +186,8 @@ static void drop_read_ahead(struct txn_scan *sc)
 void txn_scan_stop_read_ahead(struct txn_scan *sc)
 {
     drop_read_ahead(sc);
-    sc->may_read_ahead = false;
+    sc->may_read_ahead = sc->may_hop = false;
+    sc->n_hops = 0;
 }
 
 void txn_scan_close(struct txn_scan *sc)
@@ -340,12 +350,23 @@ static void fill_request(struct txn_scan *sc)
         rq->reducer = sc->reducer_packed(sc->filter_arg);
 }
 
+static void open_fan_out(struct txn_scan *sc)
+{
+    const struct key_span rest = {buf_bytes(&sc->start), buf_bytes(&sc->end)};
+    struct admission_claim claim;
+
+    sc->remote = remote_slices_open(sc->t, rest, sc->reads_all ? REMOTE_ALL : REMOTE_GROWING);
+    if (sc->remote != NULL && sc->t->s->admission != NULL && !admission_claim_helper(&claim))
+        drop_read_ahead(sc); /* throttled work stays on its own thread */
+    sc->is_long |= sc->remote != NULL;
+    sc->n_hops += sc->n_hops == HOPS_MIN; /* this run gets no second fan-out */
+}
+
 /* An aggregate asks all nodes from its first slice on. A scan for rows waits until that has not
  * answered it, and leaves large tablets to the lanes if they can read a replica here. */
 static void consider_fan_out(struct txn_scan *sc)
 {
     struct key_span rest = {buf_bytes(&sc->start), buf_bytes(&sc->end)};
-    struct admission_claim claim;
     struct route route;
 
     if (sc->reducer_packed == NULL && !sc->is_long)
@@ -356,15 +377,12 @@ static void consider_fan_out(struct txn_scan *sc)
         if (route.here && !bytes_eq(route.range.start, rest.start))
             return;
     }
-    sc->remote = remote_slices_open(sc->t, rest);
-    if (sc->remote != NULL && sc->t->s->admission != NULL && !admission_claim_helper(&claim))
-        drop_read_ahead(sc); /* throttled work stays on its own thread */
-    sc->is_long |= sc->remote != NULL;
+    open_fan_out(sc);
 }
 
 static bool has_read_ahead(struct txn_scan *sc, const struct read_ahead_scan *rest)
 {
-    bool has_lanes = sc->may_read_ahead && sc->is_costly;
+    bool has_lanes = sc->may_read_ahead && sc->is_costly && sc->mode == 0;
 
     if (has_lanes && read_ahead_take(&sc->ahead, sc->t, rest->start, &sc->op.a))
         return true;
@@ -373,25 +391,30 @@ static bool has_read_ahead(struct txn_scan *sc, const struct read_ahead_scan *re
     return sc->remote != NULL && remote_slices_take(sc->remote, rest, &sc->op.a);
 }
 
+static struct read_ahead_scan rest_of(const struct txn_scan *sc)
+{
+    const struct request *rq = &sc->op.rq;
+
+    return (struct read_ahead_scan){.start = rq->start,
+                                    .end = rq->end,
+                                    .reducer = rq->reducer,
+                                    .filter_packed = rq->filter_packed,
+                                    .filter_arg = rq->filter_arg,
+                                    .skips = rq->skip != NULL,
+                                    .only_here = sc->remote != NULL};
+}
+
 /* True: a lane or another node has read the slice. Its rows are filtered here as those from another node are. */
 static bool take_read_ahead(struct txn_scan *sc)
 {
     const struct request *rq = &sc->op.rq;
-    struct read_ahead_scan rest = {.start = rq->start,
-                                   .end = rq->end,
-                                   .reducer = rq->reducer,
-                                   .filter_packed = rq->filter_packed,
-                                   .filter_arg = rq->filter_arg,
-                                   .skips = rq->skip != NULL};
+    const struct read_ahead_scan rest = rest_of(sc);
     struct answer *a = &sc->op.a;
     size_t kept = 0;
 
-    if (sc->remote != NULL && !remote_slices_are_useful(sc->remote))
-        drop_read_ahead(sc);
-    rest.only_here = sc->remote != NULL;
     if (!has_read_ahead(sc, &rest))
         return false;
-    a->done = bytes_eq(a->resume, rq->end);
+    a->done = bytes_eq(a->resume, sc->reverse ? rq->start : rq->end);
     for (size_t i = 0; i < a->n_rows; i++) {
         const struct request_row *row = &a->rows[i];
 
@@ -402,6 +425,17 @@ static bool take_read_ahead(struct txn_scan *sc)
     return true;
 }
 
+/* A scan that may stop early must not lock what it would not have read. A schema change cannot
+ * release locks, but it has excluded the writers of its table, so their order does not matter. */
+static enum status lock_ahead(struct txn_scan *sc, struct err *err)
+{
+    const struct read_ahead_scan rest = rest_of(sc);
+
+    if (!sc->reads_all || !txn_may_fan_out_in_order(sc->t, sc->t->schema ? 0 : sc->mode))
+        return ST_OK;
+    return remote_slices_lock(sc->t, &rest, &sc->op.rq, &sc->remote, err);
+}
+
 static enum status read_slice(struct txn_scan *sc, struct err *err)
 {
     struct request *rq = &sc->op.rq;
@@ -409,15 +443,25 @@ static enum status read_slice(struct txn_scan *sc, struct err *err)
     enum status st = ST_OK;
 
     begin_slice(sc);
+    if (sc->remote != NULL && !remote_slices_are_useful(sc->remote, sc->mode))
+        drop_read_ahead(sc);
     if (sc->may_fan_out && sc->mode == 0)
         consider_fan_out(sc);
+    else if (sc->mode == 0 && sc->remote == NULL && sc->n_hops == HOPS_MIN && !sc->reverse)
+        open_fan_out(sc);
     fill_request(sc);
-    if (sc->mode != 0) {
+    if (sc->mode != 0 && sc->remote == NULL) {
         drop_read_ahead(sc); /* what was read without locks is of no use any more */
         TRY(txn_validate(sc->t, err));
-    } else if ((sc->remote != NULL || sc->is_costly) && take_read_ahead(sc)) {
-        return ST_OK;
+        if (sc->n_hops >= HOPS_MIN)
+            TRY(lock_ahead(sc, err));
+    } else if (sc->reverse && sc->remote == NULL && sc->n_hops >= HOPS_MIN) {
+        const struct read_ahead_scan rest = rest_of(sc);
+
+        sc->remote = remote_slices_read_back(sc->t, &rest, sc->n_hops);
     }
+    if ((sc->remote != NULL || sc->is_costly) && take_read_ahead(sc))
+        return ST_OK;
     if (sc->mode == 0)
         g = space_applied_at(sc->t->s, rq->start, rq->end, sc->reverse, sc->t->read_ts);
     if (sc->mode == 0 && g == NULL)
@@ -449,6 +493,23 @@ static void note_cost(struct txn_scan *sc)
         sc->op.n_calls > 0 || g == NULL || range_holds(tablet_range(group_tablet(g)), a->resume);
 }
 
+/* While a forward fan-out lasts, the run of small tablets neither grows nor ends. */
+static void count_hop(struct txn_scan *sc)
+{
+    const struct bytes next = sc->op.a.resume;
+    struct route route;
+
+    if (!sc->may_hop || (sc->remote != NULL && !sc->reverse))
+        return;
+    route = routes_find(&sc->t->s->routes, next, sc->reverse, &sc->mem);
+    if (route.group == 0)
+        sc->n_hops++;
+    else if (bytes_eq(sc->reverse ? route.range.end : route.range.start, next))
+        sc->n_hops += txn_is_remote(sc->t, route.range.start, sc->mode);
+    else
+        sc->n_hops = 0;
+}
+
 static enum status fetch(struct txn_scan *sc, struct err *err)
 {
     struct answer *a = &sc->op.a;
@@ -472,6 +533,7 @@ static enum status fetch(struct txn_scan *sc, struct err *err)
         struct buf *bound = sc->reverse ? &sc->end : &sc->start;
 
         note_cost(sc);
+        count_hop(sc);
         buf_assign(bound, a->resume);
     }
     if (sc->skip != NULL && sc->limit != 0)

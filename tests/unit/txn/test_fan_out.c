@@ -244,6 +244,76 @@ static void locks_beyond_a_refusal_are_released(void **state)
     txn_free(t);
 }
 
+static struct txn_scan *open_locking_scan(struct txn *t)
+{
+    const struct txn_scan_options o = {.start = user_keys.start,
+                                       .end = user_keys.end,
+                                       .lock = TXN_LOCK_EXCLUSIVE,
+                                       .read_ahead = true};
+    struct txn_scan *scan;
+    struct err err;
+
+    must(txn_scan_open(t, &o, &scan, &err), &err);
+    return scan;
+}
+
+static struct bytes next_value(struct txn_scan *scan, const char *expected_key)
+{
+    struct bytes key, value;
+    struct err err;
+
+    must(txn_scan_next(scan, &key, &value, &err), &err);
+    assert_true(bytes_eq(key, bytes_str(expected_key)));
+    return value;
+}
+
+/* T45: the fan-out begins at c, and is refused at e. */
+static void scan_releases_the_spans_beyond_a_refusal(void **state)
+{
+    struct txn *holder, *t;
+    struct txn_scan *scan;
+    struct err err;
+
+    (void)state;
+    fill(10);
+    holder = begin_rw(world_space(&w, LEADER));
+    t = begin_rw(gateway());
+    must(txn_lock_key(holder, bytes_str("e"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    must(txn_lock_key(t, bytes_str("g"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    scan = open_locking_scan(t);
+    for (size_t i = 0; i < 3; i++)
+        (void)next_value(scan, starts[i]);
+    txn_free(holder);
+    for (size_t i = 0; i < TABLETS; i++)
+        assert_int_equal(is_locked(starts[i]), strchr("abcdg", starts[i][0]) != NULL);
+    txn_scan_close(scan);
+    txn_free(t);
+}
+
+static void scan_drops_the_slices_that_it_has_released(void **state)
+{
+    struct txn *holder, *t;
+    struct txn_scan *scan;
+    struct err err;
+
+    (void)state;
+    fill(10);
+    holder = begin_rw(world_space(&w, LEADER));
+    t = begin_rw(gateway());
+    must(txn_lock_key(holder, bytes_str("e"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    scan = open_locking_scan(t);
+    for (size_t i = 0; i < 3; i++)
+        (void)next_value(scan, starts[i]);
+    put_sized(holder, "f", 20);
+    must(commit(holder, NULL, &err), &err);
+    for (size_t i = 3; i < TABLETS; i++)
+        assert_int_equal(next_value(scan, starts[i]).len, starts[i][0] == 'f' ? 20 : 10);
+    for (size_t i = 0; i < TABLETS; i++)
+        assert_true(is_locked(starts[i]));
+    txn_scan_close(scan);
+    txn_free(t);
+}
+
 /* T19 */
 static void validation_reaches_every_tablet(void **state)
 {
@@ -442,6 +512,8 @@ int main(void)
         cmocka_unit_test(unknown_splits_leave_no_gap),
         cmocka_unit_test(unknown_merge_lists_a_tablet_once),
         cmocka_unit_test(locks_beyond_a_refusal_are_released),
+        cmocka_unit_test(scan_releases_the_spans_beyond_a_refusal),
+        cmocka_unit_test(scan_drops_the_slices_that_it_has_released),
         cmocka_unit_test(validation_reaches_every_tablet),
         cmocka_unit_test(answers_beyond_one_reply_arrive),
         cmocka_unit_test(dropped_values_are_fetched_once),

@@ -1,0 +1,114 @@
+#include "txn/gateway/ordered_fan_out.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "txn/gateway/txn_fan_out.h"
+#include "txn/gateway/unlock.h"
+
+enum { REFUSALS_MAX = 2 }; /* a transaction that has met so many goes in order from then on */
+
+/* A tablet in which a request may have taken locks, and the first key of that request. */
+struct visit {
+    group_id group;
+    struct bytes start;
+};
+
+struct ordered {
+    struct txn *t;
+    const struct ordered_work *work;
+    struct buf *end;
+    uint32_t savepoint; /* of its locks; 0: they are never released */
+    tstamp asked;
+    struct arena mem; /* of the visits' keys */
+    ARRAY_OF(struct visit)
+};
+
+bool txn_may_fan_out_in_order(const struct txn *t, int mode)
+{
+    return t->n_refusals < REFUSALS_MAX && (mode == 0 || txn_may_unlock(t));
+}
+
+static void end_at(struct ordered *o, struct bytes key)
+{
+    if (key_before_end(key, buf_bytes(o->end)))
+        buf_assign(o->end, key);
+}
+
+static bool narrow(void *arg, struct key_span *io_keys)
+{
+    const struct ordered *o = arg;
+
+    return (o->work->narrow == NULL || o->work->narrow(o->work->arg, io_keys)) &&
+           key_before_end(io_keys->start, buf_bytes(o->end));
+}
+
+static bool prepare(void *arg, struct key_span keys, struct async_op *a)
+{
+    struct ordered *o = arg;
+
+    if (!o->work->prepare(o->work->arg, keys, a)) {
+        end_at(o, keys.start);
+        return false;
+    }
+    if (o->savepoint != 0)
+        a->op.rq.ref.terms.savepoint = o->savepoint;
+    if (o->work->mode != 0)
+        txn_prepare_no_wait(o->t, &a->op);
+    else
+        txn_limit_past_read(o->t, &a->op);
+    return true;
+}
+
+static enum status take(void *arg, const struct op *op, struct key_span *io_covered,
+                        struct err *err)
+{
+    struct ordered *o = arg;
+
+    (void)err; /* the session's own request meets the error, if it lasts */
+    *ARRAY_PUSH(o) = (struct visit){op->rq.group, arena_copy(&o->mem, io_covered->start)};
+    if (txn_take_answer(o->t, op, o->asked))
+        o->work->take(o->work->arg, op, io_covered);
+    else
+        end_at(o, io_covered->start);
+    return ST_OK;
+}
+
+/* A tablet that has answered on both sides of the end keeps all its locks. */
+static void release_beyond_end(struct ordered *o)
+{
+    group_id *kept = xcalloc(o->n + 1, sizeof *kept);
+    size_t n_kept = 0;
+
+    for (size_t i = 0; i < o->n; i++)
+        if (bytes_cmp(o->items[i].start, buf_bytes(o->end)) <= 0)
+            kept[n_kept++] = o->items[i].group;
+    o->t->n_refusals += n_kept < o->n;
+    if (n_kept < o->n && o->savepoint != 0 && !MUTATED(spans_beyond_refusal_kept))
+        (void)txn_unlock_from(o->t, o->savepoint, kept, n_kept); /* T2 resolves what stays */
+    free(kept);
+}
+
+enum status ordered_fan_out(struct txn *t, struct key_span keys, const struct ordered_work *work,
+                            struct buf *out_end, struct err *err)
+{
+    const struct txn_patience how = {t->deadline_mono_ns, t->cancel};
+    struct ordered o = {.t = t, .work = work, .end = out_end, .asked = tt_now(t->s->o.tt).earliest};
+    const struct fan_out_work each = {
+        .arg = &o, .narrow = narrow, .prepare = prepare, .take = take, .takes_all = true};
+    enum status st;
+
+    ASSERT(out_end->len == 0 && keys.start.len > 0);
+    arena_init(&o.mem, 0);
+    if (work->mode != 0 && txn_may_unlock(t))
+        o.savepoint = ++t->n_savepoints;
+    st = fan_out_run(t->s, keys, &each, &how, err);
+    if (t->lost_locks)
+        st = txn_fail_lost_locks(t, err);
+    if (st == ST_OK && out_end->len > 0)
+        release_beyond_end(&o);
+    ARRAY_FINI(&o);
+    arena_fini(&o.mem);
+    return st;
+}
