@@ -2,9 +2,12 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
+#include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/rows.h"
 #include "sql/recovery/table_restore_pieces.h"
 #include "sql/session/guest_session.h"
+#include "txn/admin/shown.h"
 #include "txn/jobs/job_pieces.h"
 #include "txn/jobs/job_scratch.h"
 
@@ -101,6 +104,9 @@ static enum status open_load(struct sql_database *db, struct job_slice *s, struc
     o->to = (uint32_t)rd_varint(&args);
     o->version = (uint32_t)rd_varint(&args);
     staged_start = rd_bytes(&args);
+    if (!restore_may_run_on(&k->request, db->opts.topology, txn_node(db->opts.space)) &&
+        !MUTATED(restore_pieces_leave_residency))
+        return ST_NOTFOUND; /* RT7: the source is not for this node */
     TRY(open_source(db, k, s->stop, err));
     o->from = catalog_table_by_id(o->source->all, from);
     if (args.bad || o->from == NULL || o->version == 0 || !bytes_starts(piece->start, staged_start))

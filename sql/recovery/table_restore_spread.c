@@ -101,8 +101,6 @@ static enum status prepare(struct spread_load *l, struct err *err)
 
     if (l->o.after.len > 0 || !job_can_spread(l->run->task))
         return ST_NOTFOUND;
-    if (l->o.request->regions[0] != '\0' && !MUTATED(restore_pieces_leave_residency))
-        return ST_NOTFOUND; /* RT7 */
     if (l->o.from->n_levels == 0)
         TRY(source->ops->cut(source, restore_rows_span(l->o.from, &l->mem), CUTS_MAX, &l->mem,
                              &cuts, err));

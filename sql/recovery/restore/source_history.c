@@ -57,6 +57,18 @@ static enum status history_next(struct restore_source *s, struct bytes *out_key,
     return explain(s->ts, txn_scan_next(h->scan, out_key, out_value, err), err);
 }
 
+/* Each cut costs a split, so tiny tablets share one. */
+static size_t count_worthwhile_cuts(const struct txn_tablets *list, size_t n_max)
+{
+    enum { CUTS_MIN = 15, CUT_BYTES = 1024 * 1024 };
+    uint64_t bytes = 0, n;
+
+    for (size_t i = 0; i < list->n; i++)
+        bytes += list->items[i].measured ? list->items[i].bytes : CUT_BYTES;
+    n = bytes / CUT_BYTES > CUTS_MIN ? bytes / CUT_BYTES : CUTS_MIN;
+    return n < n_max ? (size_t)n : n_max;
+}
+
 /* The tablets of today are the only measure of the rows of then that costs no scan. */
 static enum status history_cut(struct restore_source *s, struct key_span span, size_t n_max,
                                struct arena *mem, struct restore_cuts *out, struct err *err)
@@ -67,6 +79,7 @@ static enum status history_cut(struct restore_source *s, struct key_span span, s
 
     if (st != ST_OK)
         return st;
+    n_max = count_worthwhile_cuts(&list, n_max);
     *out = (struct restore_cuts){.keys = arena_alloc(mem, n_max * sizeof *out->keys)};
     for (size_t step = (list.n + n_max) / (n_max + 1), i = step; i < list.n; i += step)
         out->keys[out->n++] = list.items[i].start;
