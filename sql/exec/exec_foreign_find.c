@@ -163,7 +163,10 @@ out:
 
 static enum status open_scan(struct child_reader *r, struct err *err)
 {
-    struct txn_scan_options o = {.start = r->span.start, .end = r->span.end, .lock = r->lock};
+    struct txn_scan_options o = {.start = r->span.start,
+                                 .end = r->span.end,
+                                 .lock = r->lock,
+                                 .read_ahead = r->lock != TXN_LOCK_LOOSE};
 
     row_leave_out_others(&o, r->link->child, r->span.index);
     return txn_scan_open(r->f->e.txn, &o, &r->scan, err);

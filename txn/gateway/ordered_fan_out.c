@@ -7,7 +7,7 @@
 #include "txn/gateway/txn_fan_out.h"
 #include "txn/gateway/unlock.h"
 
-enum { REFUSALS_MAX = 2 }; /* a transaction that has met so many goes in order from then on */
+enum { DOUBLINGS_MAX = 16 };
 
 /* A tablet in which a request may have taken locks, and the first key of that request. */
 struct visit {
@@ -27,7 +27,16 @@ struct ordered {
 
 bool txn_may_fan_out_in_order(const struct txn *t, int mode)
 {
-    return t->n_refusals < REFUSALS_MAX && (mode == 0 || txn_may_unlock(t));
+    return t->n_calls >= t->fan_out_from && (mode == 0 || txn_may_unlock(t));
+}
+
+/* A refused fan-out has wasted its work. But the locks may be those of one commit that is about to
+ * release them all, so the transaction tries again after ever more requests. */
+void txn_note_refusal(struct txn *t)
+{
+    if (t->n_refusals > 0)
+        t->fan_out_from = t->n_calls + ((uint64_t)2 << t->n_refusals);
+    t->n_refusals += t->n_refusals < DOUBLINGS_MAX;
 }
 
 static void end_at(struct ordered *o, struct bytes key)
@@ -84,7 +93,8 @@ static void release_beyond_end(struct ordered *o)
     for (size_t i = 0; i < o->n; i++)
         if (bytes_cmp(o->items[i].start, buf_bytes(o->end)) <= 0)
             kept[n_kept++] = o->items[i].group;
-    o->t->n_refusals += n_kept < o->n;
+    if (n_kept < o->n)
+        txn_note_refusal(o->t);
     if (n_kept < o->n && o->savepoint != 0 && !MUTATED(spans_beyond_refusal_kept))
         (void)txn_unlock_from(o->t, o->savepoint, kept, n_kept); /* T2 resolves what stays */
     free(kept);

@@ -21,6 +21,8 @@ struct ordered_work {
 
 /* Returns whether the transaction may read in this mode by a fan-out that has to keep the order. */
 bool txn_may_fan_out_in_order(const struct txn *t, int mode);
+/* Records that a fan-out has had to drop answers. */
+void txn_note_refusal(struct txn *t);
 
 /* Sets *out_end to the first key that has no answer, or leaves it empty. The caller must drop the
  * answers that begin after it, because their locks have been released. */

@@ -177,7 +177,6 @@ static enum status take_gets(void *arg, const struct op *op, struct key_span *io
     if (!txn_take_answer(g->t, op, g->asked)) {
         if (g->savepoint != 0 && first < g->wanted.n)
             g->wanted.n = first;
-        g->t->n_refusals += g->t->past;
         return locks || g->t->past ? ST_OK : op_result(op, err);
     }
     copy_answer(g, op, first);
@@ -204,9 +203,10 @@ static void keep_prefix(struct gets *g)
     }
     /* Otherwise every call would fetch the dropped values again, into the caller's memory. */
     g->t->has_large_values |= dropped_any && g->how->value_bytes_left == 0;
+    if (g->savepoint != 0 || g->t->past)
+        txn_note_refusal(g->t);
     if (g->savepoint == 0)
         return;
-    g->t->n_refusals++;
     kept = xcalloc(g->n + 1, sizeof *kept);
     for (size_t i = 0; i < g->n; i++)
         if (g->items[i].first <= prefix && !MUTATED(answered_locks_released))

@@ -92,7 +92,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->seen = (struct mvcc_read){0};
     t->answered = 0;
     t->has_writes = t->has_deleted = false;
-    t->n_savepoints = t->n_refusals = 0;
+    t->fan_out_from = t->n_savepoints = t->n_refusals = 0;
     t->has_large_values = false;
     t->n_ahead = 0;
     t->view = t->local_view = 0;

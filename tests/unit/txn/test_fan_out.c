@@ -5,6 +5,7 @@
 #include "tablets_fixture.h"
 #include "txn/admin/span_size.h"
 #include "txn/admin/tablet_list.h"
+#include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/row_count.h"
 #include "txn/rpc/batch_reply.h"
 #include "txn/rpc/route_fetch.h"
@@ -241,6 +242,21 @@ static void locks_beyond_a_refusal_are_released(void **state)
     txn_set_lock_timeout(t, 0);
     must(get_all(t, TXN_LOCK_EXCLUSIVE, 10, &err), &err);
     assert_true(is_locked("h"));
+    txn_free(t);
+}
+
+static void refused_transaction_fans_out_again_later(void **state)
+{
+    struct txn *t = begin_rw(gateway());
+    struct err err;
+
+    (void)state;
+    txn_note_refusal(t);
+    txn_note_refusal(t);
+    assert_false(txn_may_fan_out_in_order(t, LOCK_EXCLUSIVE));
+    for (size_t i = 0; i < 4; i++)
+        must(txn_lock_key(t, bytes_str(starts[i]), TXN_LOCK_EXCLUSIVE, &err), &err);
+    assert_true(txn_may_fan_out_in_order(t, LOCK_EXCLUSIVE));
     txn_free(t);
 }
 
@@ -512,6 +528,7 @@ int main(void)
         cmocka_unit_test(unknown_splits_leave_no_gap),
         cmocka_unit_test(unknown_merge_lists_a_tablet_once),
         cmocka_unit_test(locks_beyond_a_refusal_are_released),
+        cmocka_unit_test(refused_transaction_fans_out_again_later),
         cmocka_unit_test(scan_releases_the_spans_beyond_a_refusal),
         cmocka_unit_test(scan_drops_the_slices_that_it_has_released),
         cmocka_unit_test(validation_reaches_every_tablet),
