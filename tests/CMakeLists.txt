@@ -149,6 +149,8 @@ set_tests_properties(tcl.import_follow_mysql PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(tcl.stopped_consumers tcl.incident PROPERTIES TIMEOUT 1800 COST 100)
 
 file(GLOB test_dirs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
+list(PREPEND test_dirs ${CMAKE_CURRENT_SOURCE_DIR}/store/CMakeLists.txt) # mutants links it again
+list(REMOVE_DUPLICATES test_dirs)
 foreach(file ${test_dirs})
   get_filename_component(dir ${file} DIRECTORY)
   # The simulated worlds have one thread: there is nothing to find in them for TSan, and much to compile.

@@ -695,7 +695,8 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     TRY(chunk_init(&k, catalog, table, ix, NULL, index_settings_of(catalog, table, ix, s->mem),
                    s->mem, err));
     k.env.database = table_job_database(catalog, table);
-    txn_set_schema(k.txn, &lease);
+    if (!MUTATED(backfill_unbounded))
+        txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};
     if (s->deadline_mono_ns == 0)
         txn_on_schema(k.txn, renew_schema, &schema);

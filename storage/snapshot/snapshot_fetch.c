@@ -436,7 +436,9 @@ static void on_offer(struct snapshots *sh, node_id from, const struct snapshot_m
     f = find_in_state(sh, FETCH_NONE);
     f->state = FETCH_QUEUED;
     f->source = source;
-    f->decided = m->kind == SNAPSHOT_DELEGATED_OFFER ? m->decided : m->head.slot;
+    f->decided = m->kind == SNAPSHOT_DELEGATED_OFFER && !MUTATED(late_delegation_installed)
+                     ? m->decided
+                     : m->head.slot;
     f->retry_mono = 0;
     buf_reset(&f->head);
     snapshot_head_encode(&f->head, &m->head);

@@ -68,3 +68,9 @@ proc spread::job {column} {
     return [lindex [cluster::sql 1 "SELECT $column FROM meridian.jobs WHERE what LIKE '% on t'
         ORDER BY job_id DESC LIMIT 1"] 0 0]
 }
+
+proc spread::n_pieces {node} {
+    return [llength [lmap path [glob /proc/[cluster::pid $node]/task/*/comm] {
+        if {[catch {exec grep -q mrd-job-steps $path}]} continue
+    }]]
+}

@@ -7,10 +7,12 @@
 #include "base/clock.h"
 #include "base/cond.h"
 #include "base/err_wire.h"
+#include "base/fault.h"
 #include "base/memory_pool.h"
 #include "base/mutant.h"
 #include "txn/admin/version.h"
 #include "txn/jobs/job_pieces_int.h"
+#include "txn/space_int.h"
 
 enum {
     BACKOFF_MS = 2, /* doubled with each failure in a row */
@@ -44,6 +46,18 @@ static bool is_unchanged(const struct job_task *task, const struct job *stored)
            (task->kind->run != NULL || stored->n_done == task->n_saved);
 }
 
+/* For tests: acts like a thread that is frozen after its last look at the clock and its task. */
+static void stall_before_commit(struct txn *t)
+{
+    int64_t ms;
+
+    if (t == NULL || !t->has_writes || !faults_hit(t->s->o.faults, "piece.stall", &ms))
+        return;
+    mono_sleep_until(mono_now() + ms * NS_PER_MS);
+    t->deadline_mono_ns = 0;
+    t->cancel = NULL;
+}
+
 enum status job_save(struct job_slice *s, struct txn *t, struct err *err)
 {
     struct job_task *task = s->task;
@@ -54,6 +68,7 @@ enum status job_save(struct job_slice *s, struct txn *t, struct err *err)
         job_encode(&task->next_row, &s->job);
         if (MUTATED(piece_reported_early))
             (void)piece_publish(task);
+        stall_before_commit(t);
         return ST_OK;
     }
     st = job_read(t, task->id, TXN_LOCK_EXCLUSIVE, s->mem, &stored, err);
