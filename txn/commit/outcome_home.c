@@ -7,7 +7,10 @@
 #include "txn/rpc/route_table.h"
 #include "txn/rpc/wire_int.h"
 
-enum { CANDIDATES_MAX = 8 }; /* written tablets that are considered for the home */
+enum {
+    CANDIDATES_MAX = 8, /* written tablets that are considered for the home */
+    ROUTE_MS = 500      /* to fetch their routes; a transaction can do without a home */
+};
 
 static bool has_locks_in(const struct txn *t, group_id group)
 {
@@ -20,6 +23,7 @@ static bool has_locks_in(const struct txn *t, group_id group)
 /* A tablet that is written takes part in the commit anyway. */
 group_id txn_choose_home(struct txn *t)
 {
+    const struct txn_patience how = {space_mono(t->s) + ROUTE_MS * (int64_t)NS_PER_MS, t->cancel};
     struct bytes from = {0};
     struct arena mem;
 
@@ -34,7 +38,9 @@ group_id txn_choose_home(struct txn *t)
 
         if (wbuf_slice(&t->writes, from, 1, 1, &mem, &write, &n, NULL) != ST_OK || n == 0)
             break;
-        route = routes_find(&t->s->routes, write->key, false, &mem);
+        /* A gateway that has guessed the leader at once has learned no route from it. */
+        route =
+            route_fetch_find(t->s, (struct key_span){.start = write->key}, t->part.at, &how, &mem);
         if (route.group != 0 && !route.range.none && has_locks_in(t, route.group)) {
             t->home = route.group;
             buf_assign(&t->home_start, route.range.start);
