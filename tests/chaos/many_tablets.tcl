@@ -196,7 +196,8 @@ proc load_and_split {} {
         for {set key [expr {2 + $range * $::tablets / $::ranges}]} {$key <= $last} {incr key} {
             lappend keys ($key)
         }
-        spawn_sql [expr {1 + $range % 3}] "ALTER TABLE meta_namespaces SPLIT AT VALUES [join $keys ,]"
+        spawn_sql [expr {1 + $range % 3}] \
+            "ALTER TABLE meta_namespaces SPLIT AT VALUES [join $keys ,]"
     }]
     foreach session $sessions {
         finish "a split" $session

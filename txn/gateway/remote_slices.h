@@ -15,7 +15,7 @@ struct remote_slices;
 
 enum remote_extent {
     REMOTE_ALL,
-    REMOTE_GROWING /* the scan may stop early, so it reads ahead in proportion to what it has read */
+    REMOTE_GROWING /* the scan may stop early, and reads ahead in proportion to its progress */
 };
 
 /* Returns NULL unless several tablets of the scan are on other nodes. It may block to find out. */
@@ -26,8 +26,8 @@ struct remote_slices *remote_slices_open(struct txn *t, struct key_span keys,
 enum status remote_slices_lock(struct txn *t, const struct read_ahead_scan *scan,
                                const struct request *like, struct remote_slices **out,
                                struct err *err) MRD_CHECKED;
-/* Reads the next tablets of a scan that goes backward without locks, a multiple of those that it has
- * passed. */
+/* Reads the next tablets of a scan that goes backward without locks, a multiple of those that it
+ * has passed. */
 struct remote_slices *remote_slices_read_back(struct txn *t, const struct read_ahead_scan *scan,
                                               size_t n_passed);
 /* Sends requests, and waits for the slice at scan->start if that is in flight. If there is one, its
@@ -35,8 +35,8 @@ struct remote_slices *remote_slices_read_back(struct txn *t, const struct read_a
 bool remote_slices_take(struct remote_slices *r, const struct read_ahead_scan *scan,
                         struct answer *out);
 /* Returns false once it should be closed: the scan reads at another timestamp or in another mode,
- * the slices that were read at once are used up, or the rows of large tablets would be sent although this node has
- * replicas of them. */
+ * the slices that were read at once are used up, or the rows of large tablets would be sent
+ * although this node has replicas of them. */
 bool remote_slices_are_useful(const struct remote_slices *r, int mode);
 size_t remote_slices_bytes(const struct remote_slices *r); /* that are buffered; NULL is fine */
 void remote_slices_close(struct remote_slices *r);         /* does not wait; NULL is fine */
