@@ -138,6 +138,9 @@ struct index {
     uint32_t link;
     uint32_t parent_link;              /* 0: it is not attached */
     const struct exclusion *exclusion; /* it is an exclusion constraint (exclusion.h); or NULL */
+    /* Of a secondary index: how many of the table's `levels` its entries lie in. 0: it has a range
+     * of its own. */
+    size_t n_levels;
 };
 
 enum constraint_kind { CONSTRAINT_CHECK = 1, CONSTRAINT_FOREIGN_KEY = 2 };
@@ -286,6 +289,16 @@ static inline bool index_is_inverted(const struct index *ix)
 static inline bool index_is_hash(const struct index *ix)
 {
     return ix->classes[0] == TERMS_HASH;
+}
+/* Returns the number of ancestors in whose rows the keys of the index lie. */
+static inline size_t index_n_levels(const struct table *t, const struct index *ix)
+{
+    return ix->primary ? t->n_levels : ix->n_levels;
+}
+/* Returns the number of leading parts that are the key of the nearest of those ancestors. */
+static inline size_t index_n_shared_parts(const struct table *t, const struct index *ix)
+{
+    return index_n_levels(t, ix) == 0 ? 0 : t->levels[index_n_levels(t, ix) - 1].n_parts;
 }
 bool index_has_part(const struct index *ix, uint16_t column);
 bool index_includes(const struct index *ix, uint16_t column);

@@ -47,9 +47,10 @@ enum section {
     SECTION_FOREIGN_KEYS_OFF = 38, /* empty */
     SECTION_DISABLED_KEY = 39,
     SECTION_ROW_SECURITY = 44,
-    SECTION_INVERTED = 50,   /* an index, and the class of each part */
-    SECTION_COLLATIONS = 52, /* an index, and its index_collations */
-    SECTION_EXCLUSION = 55,  /* an index, and its struct exclusion */
+    SECTION_INVERTED = 50,          /* an index, and the class of each part */
+    SECTION_COLLATIONS = 52,        /* an index, and its index_collations */
+    SECTION_EXCLUSION = 55,         /* an index, and its struct exclusion */
+    SECTION_INTERLEAVED_INDEX = 57, /* an index, and its n_levels */
     SECTION_DECLARED = 60,
     SECTION_CHANGES = 15, /* empty */
     SECTION_REPLICATION = 16,
@@ -147,6 +148,8 @@ static void encode_index_sections(struct buf *out, const struct table *t)
             index_collations_encode(&content, &t->indexes[i]);
             put_section(out, SECTION_COLLATIONS, &content);
         }
+        if (index_levels_encode(&content, &t->indexes[i]))
+            put_section(out, SECTION_INTERLEAVED_INDEX, &content);
         if (t->indexes[i].declared == NULL)
             continue;
         declared_options_encode(&content, t->indexes[i].id, t->indexes[i].declared);
@@ -304,15 +307,8 @@ static void encode_sections(struct buf *out, const struct table *t)
         buf_put_varint(&content, (uint64_t)t->ttl_us);
         put_section(out, SECTION_TTL, &content);
     }
-    if (t->n_levels > 0 || t->has_inner) {
-        buf_put_u8(&content, t->has_inner);
-        for (size_t i = 0; i < t->n_levels; i++) {
-            buf_put_varint(&content, t->levels[i].table);
-            buf_put_varint(&content, t->levels[i].index);
-            buf_put_varint(&content, t->levels[i].n_parts);
-        }
+    if (table_levels_encode(&content, t))
         put_section(out, SECTION_INTERLEAVED, &content);
-    }
     if (t->rewrite.column != 0) {
         buf_put_varint(&content, t->rewrite.column);
         buf_put_varint(&content, t->rewrite.converted);
@@ -606,26 +602,6 @@ static void decode_deferrable(struct rd *r, const struct table *t)
     r->bad |= ix->primary || ix->unique;
 }
 
-static void decode_interleaved(struct rd *r, struct arena *mem, struct table *t)
-{
-    struct key_level *levels = arena_alloc(mem, CATALOG_KEY_PARTS_MAX * sizeof *levels);
-
-    t->has_inner = rd_u8(r) != 0;
-    t->levels = levels;
-    for (t->n_levels = 0; !r->bad && rd_left(r) > 0; t->n_levels++) {
-        struct key_level *level = &levels[t->n_levels];
-
-        if (t->n_levels == CATALOG_KEY_PARTS_MAX) {
-            r->bad = true;
-            return;
-        }
-        level->table = (uint32_t)rd_varint(r);
-        level->index = (uint32_t)rd_varint(r);
-        level->n_parts = rd_varint(r);
-        r->bad |= level->n_parts == 0 || level->n_parts > t->indexes[0].n_parts;
-    }
-}
-
 static void decode_index_more(struct rd *r, struct arena *mem, const struct table *t)
 {
     struct index *ix = get_index(r, t);
@@ -685,12 +661,14 @@ static void decode_reference(struct rd *r, uint64_t tag, struct table *t)
     out->inherited = tag == SECTION_INHERITED_REFERENCE;
 }
 
-static void decode_per_part(struct rd *r, uint64_t tag, struct arena *mem, struct table *t)
+static void decode_of_index(struct rd *r, uint64_t tag, struct arena *mem, struct table *t)
 {
     struct index *ix = get_index(r, t);
 
     if (tag == SECTION_COLLATIONS)
         index_collations_decode(r, mem, ix);
+    else if (tag == SECTION_INTERLEAVED_INDEX)
+        index_levels_decode(r, t, ix);
     else
         exclusion_decode(r, mem, t, ix);
 }
@@ -740,14 +718,15 @@ static void decode_sections(struct rd *r, struct arena *mem, struct table *t)
             decode_deferrable(&content, t);
         else if (tag == SECTION_INVERTED)
             decode_inverted(&content, t);
-        else if (tag == SECTION_COLLATIONS || tag == SECTION_EXCLUSION)
-            decode_per_part(&content, tag, mem, t);
+        else if (tag == SECTION_COLLATIONS || tag == SECTION_EXCLUSION ||
+                 tag == SECTION_INTERLEAVED_INDEX)
+            decode_of_index(&content, tag, mem, t);
         else if (tag == SECTION_DECLARED)
             declared_options_decode(&content, mem, t);
         else if (tag == SECTION_NULLS_SAME)
             decode_nulls_same(&content, t);
         else if (tag == SECTION_INTERLEAVED)
-            decode_interleaved(&content, mem, t);
+            table_levels_decode(&content, mem, t);
         else if (tag == SECTION_REWRITE)
             decode_rewrite(&content, t);
         else if (tag == SECTION_CONVERSIONS)

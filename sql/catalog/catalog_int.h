@@ -87,6 +87,13 @@ void partitioning_decode(struct rd *r, struct arena *mem, struct table *io);
 bool table_links_encode(struct buf *out, const struct table *t);
 void table_links_decode(struct rd *r, struct table *io);
 
+/* interleaving.c. The encoders return false, and write nothing, if no section is needed. */
+bool table_levels_encode(struct buf *out, const struct table *t);
+void table_levels_decode(struct rd *r, struct arena *mem, struct table *io);
+bool index_levels_encode(struct buf *out, const struct index *ix);
+/* The caller has read the index's id. `io` is NULL if that failed. */
+void index_levels_decode(struct rd *r, const struct table *t, struct index *io);
+
 /* policy.c */
 void row_policy_encode(struct buf *out, const struct row_policy *p);
 bool row_policy_decode(struct rd *r, struct arena *mem, struct object *io);

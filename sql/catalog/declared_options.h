@@ -3,7 +3,7 @@
  *
  * PostgreSQL's storage options, the operator classes that order as the default does, and the
  * methods gist and brin change nothing that is stored. The catalog and dumps give them back.
- * The option "protected" (protection.h) is kept here too.
+ * The options "protected" (protection.h) and "interleave" are kept here too.
  * Pure functions.
  */
 #ifndef MRD_SQL_CATALOG_DECLARED_OPTIONS_H

@@ -85,7 +85,7 @@ const char *place_own(const struct catalog *c, const struct place *p)
 
     if (p->value != NULL)
         return p->value->policy;
-    if (p->index == NULL && p->table != NULL && p->table->n_levels > 0)
+    if (p->index != NULL ? p->index->n_levels > 0 : p->table != NULL && p->table->n_levels > 0)
         return NULL; /* whatever LIKE has copied */
     place_key(p, key);
     o = catalog_object_of_kind(c, OBJECT_PLACEMENT, place_stands_in(p), key);
@@ -251,14 +251,16 @@ bool place_has_residency(const struct catalog *c, const struct table *t)
 enum status place_has_rows(struct txn *txn, const struct table *t, enum txn_lock lock, bool *out,
                            struct err *err)
 {
-    uint32_t index = t->indexes[t->n_levels > 0 && t->n_indexes > 1].id;
+    const struct index *own = t->indexes;
     struct buf start = {0}, end = {0};
     struct txn_scan *scan = NULL;
     struct bytes key, value;
     enum status st;
 
-    row_put_prefix(&start, t->id, index);
-    row_put_prefix(&end, t->id, index + 1);
+    while (index_n_levels(t, own) > 0 && own + 1 < t->indexes + t->n_indexes)
+        own++;
+    row_put_prefix(&start, t->id, own->id);
+    row_put_prefix(&end, t->id, own->id + 1);
     TRY(txn_scan_open(
         txn,
         &(struct txn_scan_options){

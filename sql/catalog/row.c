@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "sql/catalog/index_collations.h"
 #include "sql/catalog/row_copy.h"
+#include "sql/catalog/row_levels.h"
 #include "sql/catalog/terms.h"
 #include "sql/types/type_ops.h"
 
@@ -89,44 +90,11 @@ bool row_key_has_pk(const struct index *ix, const struct datum *row)
     return false;
 }
 
-/* Interleaved tables: behind the last part of a parent's key stands whose row it is. */
-
-static struct key_level level_at(const struct table *t, size_t i)
-{
-    return i < t->n_levels ? t->levels[i]
-                           : (struct key_level){.table = t->id, .index = t->indexes[0].id};
-}
-
-static void put_levels(struct buf *out, const struct table *t, size_t n_parts)
-{
-    for (size_t i = 0; i < t->n_levels; i++) {
-        if (t->levels[i].n_parts != n_parts)
-            continue;
-        key_put_id(out, level_at(t, i + 1).table);
-        key_put_id(out, level_at(t, i + 1).index);
-    }
-}
-
-static bool get_levels(struct rd *r, const struct table *t, size_t n_parts)
-{
-    for (size_t i = 0; i < t->n_levels; i++) {
-        struct key_level next = level_at(t, i + 1);
-
-        if (t->levels[i].n_parts == n_parts &&
-            (key_get_id(r) != next.table || key_get_id(r) != next.index))
-            return false;
-    }
-    return !r->bad;
-}
-
 void row_put_start(struct buf *out, const struct table *t, const struct index *ix)
 {
-    struct key_level first = level_at(t, 0);
+    const struct key_level first = row_level_at(t, ix, 0);
 
-    if (ix->primary)
-        row_put_prefix(out, first.table, first.index);
-    else
-        row_put_prefix(out, t->id, ix->id);
+    row_put_prefix(out, first.table, first.index);
 }
 
 static __attribute__((noinline)) void put_collated(struct buf *out, const struct index *ix,
@@ -146,16 +114,16 @@ void row_put_next(struct buf *out, const struct table *t, const struct index *ix
         put_collated(out, ix, i, v);
     else
         row_put_part(out, v, ix->parts[i].dir);
-    if (ix->primary && t->n_levels > 0)
-        put_levels(out, t, i + 1);
+    if (index_n_levels(t, ix) > 0)
+        row_put_levels(out, t, ix, i + 1);
 }
 
 void row_put_next_code(struct buf *out, const struct table *t, const struct index *ix, size_t i,
                        struct bytes code)
 {
     buf_put(out, code.ptr, code.len);
-    if (ix->primary && t->n_levels > 0)
-        put_levels(out, t, i + 1);
+    if (index_n_levels(t, ix) > 0)
+        row_put_levels(out, t, ix, i + 1);
 }
 
 void row_put_range(struct buf *start, struct buf *end, const struct table *t,
@@ -164,160 +132,6 @@ void row_put_range(struct buf *start, struct buf *end, const struct table *t,
     row_put_start(start, t, ix);
     row_put_start(end, t, ix);
     ASSERT(key_prefix_end(end));
-}
-
-bool row_is_mixed(const struct table *t, const struct index *ix)
-{
-    return ix->primary && (t->n_levels > 0 || t->has_inner);
-}
-
-/* Reads a row's whole key; what is left belongs to others. want NULL: no column is wanted. */
-static bool get_own(struct rd *r, const struct table *t, const bool *want, struct datum *slots,
-                    struct arena *mem)
-{
-    const struct index *pk = &t->indexes[0];
-    struct key_level first = level_at(t, 0);
-    struct datum v;
-    bool own;
-
-    (void)key_get_id(r);
-    own = key_get_id(r) == first.table && key_get_id(r) == first.index;
-    for (size_t i = 0; own && i < pk->n_parts; i++) {
-        uint16_t c = pk->parts[i].column;
-
-        row_get_part(r, t->columns[c].type, pk->parts[i].dir, &v, mem);
-        if (want != NULL && want[c])
-            slots[c] = v;
-        own = get_levels(r, t, i + 1);
-    }
-    return own && !r->bad;
-}
-
-bool row_is_of(const struct table *t, struct bytes key)
-{
-    struct rd r = rd_of(key);
-    struct arena mem;
-    bool own;
-
-    arena_init(&mem, 0);
-    own = get_own(&r, t, NULL, NULL, &mem) && rd_left(&r) == 0;
-    arena_fini(&mem);
-    return own;
-}
-
-/* Below `row`, the key of an ancestor's row, the table's rows all begin with the key in io_start.
- * Makes the span of the keys of `row` that lie on the same side of them as `key`. */
-static bool span_beside(struct bytes row, struct bytes key, struct buf *io_start,
-                        struct buf *out_end)
-{
-    if (bytes_cmp(key, buf_bytes(io_start)) < 0) {
-        buf_assign(out_end, buf_bytes(io_start));
-        buf_assign(io_start, row);
-        return out_end->len <= TXN_KEY_MAX;
-    }
-    buf_assign(out_end, row);
-    return key_prefix_end(io_start) && key_prefix_end(out_end);
-}
-
-/* Reads the parts of a key for as long as it may be a row of `t`. Returns how many it has read, and
- * stops behind the last of them. 0: the key is malformed, or outside the table's range. */
-static size_t get_shared_parts(struct rd *r, const struct table *t, bool *out_all,
-                               struct arena *mem)
-{
-    const struct index *pk = &t->indexes[0];
-    struct key_level first = level_at(t, 0);
-    struct datum v;
-
-    (void)key_get_id(r);
-    *out_all = false;
-    if (key_get_id(r) != first.table || key_get_id(r) != first.index)
-        return 0;
-    for (size_t i = 0; i < pk->n_parts; i++) {
-        struct rd levels;
-
-        row_get_part(r, t->columns[pk->parts[i].column].type, pk->parts[i].dir, &v, mem);
-        if (r->bad)
-            return 0;
-        levels = *r;
-        if (!get_levels(&levels, t, i + 1))
-            return i + 1;
-        *r = levels;
-    }
-    *out_all = true;
-    return pk->n_parts;
-}
-
-bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_start,
-                      struct buf *out_end)
-{
-    struct rd r = rd_of(key);
-    struct arena mem;
-    struct bytes row;
-    size_t n_parts;
-    bool is_own_prefix;
-
-    arena_init(&mem, 0);
-    n_parts = get_shared_parts(&r, t, &is_own_prefix, &mem);
-    arena_fini(&mem);
-    if (n_parts == 0 || (is_own_prefix && rd_left(&r) == 0))
-        return false;
-    row = bytes_of(key.ptr, key.len - rd_left(&r));
-    buf_assign(out_start, row);
-    if (!is_own_prefix) {
-        put_levels(out_start, t, n_parts);
-        return span_beside(row, key, out_start, out_end);
-    }
-    buf_put_u8(out_start, 0x01); /* above the row and its versions, below its descendants */
-    buf_assign(out_end, row);
-    return key_prefix_end(out_end);
-}
-
-struct bytes row_enclosing_key(const struct table *t, struct bytes key)
-{
-    struct rd r = rd_of(key);
-    struct arena mem;
-
-    arena_init(&mem, 0);
-    if (get_own(&r, t, NULL, NULL, &mem))
-        key.len -= rd_left(&r);
-    arena_fini(&mem);
-    return key;
-}
-
-bool row_inner(const struct table *t, struct bytes key, struct key_level *out)
-{
-    const size_t own = row_enclosing_key(t, key).len;
-    struct rd r = rd_of(bytes_of(key.ptr + own, key.len - own));
-
-    out->table = (uint32_t)key_get_id(&r);
-    out->index = (uint32_t)key_get_id(&r);
-    return own < key.len && !r.bad;
-}
-
-void row_skip_levels(struct rd *r, const struct table *t, const struct index *ix, size_t i)
-{
-    if (!r->bad && ix->primary && !get_levels(r, t, i + 1))
-        *r = (struct rd){.ptr = r->end, .end = r->end};
-}
-
-static bool is_own_row(void *table, struct bytes key, struct bytes value)
-{
-    (void)value;
-    return row_is_of(table, key);
-}
-
-static bool skip_others(void *table, struct bytes key, struct buf *out_start, struct buf *out_end)
-{
-    return row_foreign_span(table, key, out_start, out_end);
-}
-
-void row_leave_out_others(struct txn_scan_options *o, const struct table *t, const struct index *ix)
-{
-    if (!row_is_mixed(t, ix))
-        return;
-    o->filter = is_own_row;
-    o->skip = skip_others;
-    o->filter_arg = (void *)(uintptr_t)t; /* only looked at */
 }
 
 static void put_parts(struct buf *out, const struct index *ix, const struct datum *row)
@@ -344,10 +158,11 @@ struct term row_get_term(struct rd *r, struct arena *mem)
     return term;
 }
 
-/* The bytes that the ids in a key take beyond one each: see txn/key_slack.h. */
+/* The bytes that the ids in a key take beyond one each: see txn/key_slack.h. The levels of a
+ * secondary index do not count at all, so that it accepts the same rows in either layout. */
 static size_t id_excess(const struct table *t, const struct index *ix)
 {
-    size_t n_levels = ix->primary ? t->n_levels : 0, n;
+    size_t n_levels = index_n_levels(t, ix), n;
     struct buf ids = {0};
 
     for (size_t i = 0; i < n_levels; i++) {
@@ -356,7 +171,7 @@ static size_t id_excess(const struct table *t, const struct index *ix)
     }
     key_put_id(&ids, t->id);
     key_put_id(&ids, ix->id);
-    n = ids.len - 2 * (n_levels + 1);
+    n = ids.len - 2 * (ix->primary ? n_levels + 1 : 1);
     buf_fini(&ids);
     return n;
 }
@@ -726,17 +541,19 @@ static __attribute__((noinline)) enum status decode_key(const struct table *t,
         n_own = ix->n_parts;
     if (n_own == 0)
         return ST_OK;
-    if (ix->primary && t->n_levels > 0)
-        return get_own(&r, t, want, slots, mem) && rd_left(&r) == 0
-                   ? ST_OK
-                   : damaged(err, t, "a key does not belong to the interleaved table");
-    (void)key_get_id(&r);
-    if (key_get_id(&r) != t->id || key_get_id(&r) != ix->id || r.bad)
-        return damaged(err, t, "a key does not belong to the index");
-    if (index_is_inverted(ix))
-        (void)row_get_term(&r, mem);
-    else
-        TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
+    if (index_n_levels(t, ix) > 0) {
+        whole = true;
+        if (!row_get_leveled(&r, t, ix, ix->n_parts, want, slots, mem))
+            return damaged(err, t, "a key does not belong to the interleaved table");
+    } else {
+        (void)key_get_id(&r);
+        if (key_get_id(&r) != t->id || key_get_id(&r) != ix->id || r.bad)
+            return damaged(err, t, "a key does not belong to the index");
+        if (index_is_inverted(ix))
+            (void)row_get_term(&r, mem);
+        else
+            TRY(decode_parts(&r, t, ix, n_own, want, slots, mem, err));
+    }
     if (n_primary > 0) {
         TRY(decode_parts(&r, t, primary, n_primary, want, slots, mem, err));
         whole = n_primary == primary->n_parts;

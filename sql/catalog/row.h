@@ -5,6 +5,7 @@
  * non-unique index appends the primary key's parts; a unique one does so only if a part is NULL (and not if it is NULLS NOT
  * DISTINCT).
  * A row of a table that is interleaved in its parent has the parent row's key, then its own table and index id, then its other parts.
+ * So does an entry of an interleaved index.
  * Value: a format byte, the table's version, then fields (column id and kind, content); a NULL field is
  * absent. The primary row holds every column whose key code does not give the exact value back; an
  * index entry holds those too, and what it INCLUDEs, and a unique one the primary key. An unknown format or kind is an error
@@ -40,13 +41,27 @@ void row_put_range(struct buf *start, struct buf *end, const struct table *t,
 /* Do rows of other tables lie there, too? Whoever scans the range leaves them out: with a filter, whose argument is the table, or by
  * asking for each key. */
 bool row_is_mixed(const struct table *t, const struct index *ix);
-bool row_is_of(const struct table *t, struct bytes key);
-/* Returns true if the key belongs to another table, and appends the bounds of a span around it that
- * holds no row of `t`, as an mvcc_skip_fn does. */
-bool row_foreign_span(const struct table *t, struct bytes key, struct buf *out_start,
-                      struct buf *out_end);
+bool row_is_in_index(const struct table *t, const struct index *ix, struct bytes key);
+static inline bool row_is_of(const struct table *t, struct bytes key)
+{
+    return row_is_in_index(t, t->indexes, key);
+}
+/* Returns true if the key belongs to another index, and appends the bounds of a span around it that
+ * holds no key of `ix`, as an mvcc_skip_fn does. */
+bool row_foreign_span(const struct table *t, const struct index *ix, struct bytes key,
+                      struct buf *out_start, struct buf *out_end);
+/* Makes a scan of the primary index return only the table's rows. */
 void row_leave_out_others(struct txn_scan_options *o, const struct table *t,
                           const struct index *ix);
+struct scanned_index {
+    const struct table *table;
+    const struct index *index;
+};
+/* Does the same for any index. `s` must outlive the scan. */
+void row_keep_to_index(struct txn_scan_options *o, struct scanned_index *s);
+/* For a key among the rows of the ancestors of `t`: returns the id of the index of `t` that it lies
+ * in, which may have been dropped, or 0 if it belongs to another table. */
+uint32_t row_interleaved_index_of(const struct table *t, struct bytes key);
 /* Returns the key of the row of `t` in which the key lies, or else the key itself. */
 struct bytes row_enclosing_key(const struct table *t, struct bytes key);
 /* True for keys that lie in a row of `t`, whatever lies between them; *out: in it, whose rows they belong to or lie in (not n_parts). */

@@ -128,10 +128,10 @@ static bool is_full(const struct ranges *r, const struct column *column,
     return e != NULL && e->n_labels == rows->n;
 }
 
-/* The rows of an interleaved table lie elsewhere than under its own keys. */
+/* Interleaved rows and entries lie elsewhere than under the keys of their table. */
 static bool has_entries(const struct table *t, const struct index *ix)
 {
-    return t->n_levels == 0 || !ix->primary;
+    return index_n_levels(t, ix) == 0;
 }
 
 /* All keys from `at` on and below `end` are the index's. */

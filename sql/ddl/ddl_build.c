@@ -501,8 +501,7 @@ static void chunk_fini(struct chunk *k)
     buf_fini(&k->pool.value);
 }
 
-/* By rows that share a key, or for which an expression fails. */
-static bool may_be_refused(const struct table *t, const struct index *ix)
+bool ddl_rows_may_refuse(const struct table *t, const struct index *ix)
 {
     bool computes = ix->partial;
 
@@ -517,7 +516,8 @@ enum status ddl_check_index_built(const struct change *c, const char *name, stru
     const struct table *t = catalog_index(c->catalog, c->schema, name, &ix);
 
     /* A block may be unable to wait, and need not if no row can make the build fail. */
-    if (t == NULL || ddl_index_counts(c, t, ix) || (c->env->txn != NULL && !may_be_refused(t, ix)))
+    if (t == NULL || ddl_index_counts(c, t, ix) ||
+        (c->env->txn != NULL && !ddl_rows_may_refuse(t, ix)))
         return ST_OK;
     ddl_note_busy(c->env, t->id);
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_IN_USE,
@@ -546,7 +546,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
         k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
     whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
-            may_be_refused(t, ix);
+            ddl_rows_may_refuse(t, ix);
     if (!whole)
         TRY(ddl_has_long_keys(c, t, ix, &whole, err));
     if (whole)

@@ -9,6 +9,7 @@
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_exclusion.h"
+#include "sql/ddl/ddl_index_layout.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
@@ -451,6 +452,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
         TRY(ddl_interleave(b, s, err));
     if (!b->has_pk)
         ddl_add_row_id(b);
+    TRY(ddl_lay_out_indexes(b, err));
     for (size_t i = 0; i < b->t->n_indexes; i++)
         b->indexes[i].id = b->t->next_index_id++;
 out:

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "sql/catalog/declared_options.h"
+#include "sql/ddl/ddl_index_layout.h"
 #include "sql/parse/index_options.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -42,6 +43,7 @@ static const struct known_option {
     {"table", "autovacuum_multixact_freeze_table_age", INTEGER, 0, 2e9},
     {"btree", "deduplicate_items", BOOLEAN, 0, 0},
     {"btree", "vacuum_cleanup_index_scale_factor", REAL, 0, 1e10},
+    {"btree", OPTION_INTERLEAVE, BOOLEAN, 0, 0},
     {"gist", "buffering", BOOLEAN_OR_AUTO, 0, 0},
     {"gin", "fastupdate", BOOLEAN, 0, 0},
     {"gin", "gin_pending_list_limit", INTEGER, 64, INT_MAX},
@@ -222,12 +224,17 @@ enum status ddl_alter_index_options(struct change *c, const struct table *t, con
 {
     struct table *copy = table_copy(c, t, 0);
     struct index *own = (struct index *)(uintptr_t)&copy->indexes[ix - t->indexes];
+    bool sets_layout = false;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < x->options.n; i++)
-        TRY(set_option(c, index_method_name(ix), &x->options.items[i], x->resets, &own->declared,
-                       err));
-    st = put_table(c, copy, err);
+    for (const struct table_option *o = x->options.items; o < x->options.items + x->options.n;
+         o++) {
+        TRY(set_option(c, index_method_name(ix), o, x->resets, &own->declared, err));
+        sets_layout |= !x->resets && strcmp(o->name.name, OPTION_INTERLEAVE) == 0;
+    }
+    TRY(put_table(c, copy, err));
+    if (sets_layout)
+        TRY(ddl_follow_layout_option(c, copy, own, err));
 out:
     return st;
 }

@@ -41,8 +41,10 @@ enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_i
 
     TRY(ddl_check_protection(c, t, index_id, err));
     TRY(catalog_forget(c->txn, t->id, index_id, err));
-    if (t->n_levels > 0 && (index_id == 0 || index_id == t->indexes[0].id))
-        TRY(ddl_clear_rows(c, t, err));
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+        if (index_n_levels(t, ix) > 0 && (index_id == 0 || index_id == ix->id))
+            TRY(ddl_clear_rows(c, t, ix, err));
+    }
     if (catalog_is_temp(t->id))
         return ST_OK;
     if (index_id == 0)

@@ -11,6 +11,7 @@
 #include "sql/ddl/ddl_busy.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_exclusion.h"
+#include "sql/ddl/ddl_index_layout.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/dry_run_hooks.h"
@@ -222,6 +223,7 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     ix = (struct index *)(uintptr_t)&copy->indexes[copy->n_indexes - 1]; /* our own */
     TRY(ddl_take_index_ids(c, copy, 1, &ix->id, err));
     ix->name = s->name != NULL ? s->name : default_name(c, q, copy, ix);
+    TRY(ddl_lay_out_index(c, s, copy, ix, err));
     if (t->partitioning != NULL)
         return add_to_partitioned(c, s, copy, ix, err);
     TRY(ddl_cut_new(c, t, copy, err));

@@ -430,6 +430,7 @@ struct building {
     struct column *columns; /* t's */
     struct index *indexes;  /* t's; room for CATALOG_INDEXES_MAX + 1 */
     bool has_pk;
+    uint64_t placed_indexes; /* bit i: LIKE gives indexes[i] a placement policy */
     bool gets_partition_key; /* which t does not have yet */
 };
 
@@ -623,6 +624,8 @@ enum status ddl_check_not_rewritten(const struct change *c, const struct table *
 /* ddl_rename.c */
 enum status ddl_alter_table(const struct ddl_env *env, const struct alter_table_stmt *s,
                             tstamp *out_ts, struct err *err) MRD_CHECKED;
+/* Returns whether rows that share a key, or an expression that fails, can make a build fail. */
+bool ddl_rows_may_refuse(const struct table *t, const struct index *ix);
 /* ddl_delete.c: the job that looks after dropped ranges. */
 void ddl_register_delete(const struct ddl_env *env);
 /* ddl_interleave.c */
@@ -635,8 +638,9 @@ enum status ddl_check_family(const struct change *c, const struct table *t,
 /* Its parents have been emptied, as it has: their primary keys have other ids now. */
 enum status ddl_follow_parents(struct change *c, const struct table *t,
                                struct err *err) MRD_CHECKED;
-/* What the interleaved table has in its parents is of no use any more, nor what lies in it. */
-enum status ddl_clear_rows(struct change *c, const struct table *t, struct err *err) MRD_CHECKED;
+/* Starts a job that deletes the keys of an interleaved index, and all that lies in them. */
+enum status ddl_clear_rows(struct change *c, const struct table *t, const struct index *ix,
+                           struct err *err) MRD_CHECKED;
 void ddl_register_clear(const struct ddl_env *env);
 /* ddl_verify.c: the job that asks the rows of a large table. */
 /* False for a CHECK whose answer depends on the session, which a job does not have. */

@@ -215,9 +215,13 @@ enum status ddl_follow_parents(struct change *c, const struct table *t, struct e
 
 /* The job. */
 
-enum status ddl_clear_rows(struct change *c, const struct table *t, struct err *err)
+enum status ddl_clear_rows(struct change *c, const struct table *t, const struct index *ix,
+                           struct err *err)
 {
-    const struct key_level *above = &t->levels[t->n_levels - 1];
+    const struct key_level *above = &t->levels[index_n_levels(t, ix) - 1];
+    const char *what = ix->primary
+                           ? arena_printf(c->mem, "rows that table %s has left", t->name)
+                           : arena_printf(c->mem, "entries that index %s has left", ix->name);
     struct buf args = {0};
     uint64_t job; /* nobody waits for it */
     enum status st;
@@ -227,13 +231,10 @@ enum status ddl_clear_rows(struct change *c, const struct table *t, struct err *
     buf_put_varint(&args, above->table);
     buf_put_varint(&args, above->index);
     buf_put_varint(&args, t->id);
-    buf_put_varint(&args, t->indexes[0].id);
-    st = job_create(
-        c->env->jobs, c->txn,
-        &(struct job_order){.kind = clear_kind,
-                            .what = arena_printf(c->mem, "rows that table %s has left", t->name),
-                            .args = buf_bytes(&args)},
-        &job, err);
+    buf_put_varint(&args, ix->id);
+    st = job_create(c->env->jobs, c->txn,
+                    &(struct job_order){.kind = clear_kind, .what = what, .args = buf_bytes(&args)},
+                    &job, err);
     buf_fini(&args);
     return st;
 }

@@ -185,6 +185,9 @@ enum status ddl_copy_index(struct building *b, const struct table *from, const s
     to->state = INDEX_PUBLIC;
     to->replica_identity = false;
     to->id = to->link = to->parent_link = 0;
+    to->n_levels = 0;
+    if (!primary && place_own(b->c->catalog, &(struct place){.table = from, .index = ix}) != NULL)
+        b->placed_indexes |= UINT64_C(1) << b->t->n_indexes;
     to->primary = primary;
     to->declared_primary = ix->declared_primary && !primary;
     to->parts = parts;

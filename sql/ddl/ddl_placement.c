@@ -3,6 +3,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/catalog/wanted.h"
+#include "sql/ddl/ddl_index_layout.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
 #include "txn/admin/map.h"
@@ -76,15 +77,22 @@ enum status ddl_keep_history(struct change *c, const struct table *t, const char
     return catalog_keep(c->txn, t != NULL ? t->id : 0, ns, err);
 }
 
-static enum status change(struct change *c, const void *stmt, struct err *err)
+struct request {
+    const struct placement_stmt *s;
+    bool *out_separates; /* the change only gives an interleaved index a range of its own */
+};
+
+static enum status change(struct change *c, const void *arg, struct err *err)
 {
-    const struct placement_stmt *s = stmt;
+    const struct request *q = arg;
+    const struct placement_stmt *s = q->s;
     const struct txn_patience how = ddl_patience(c->env);
     struct buf text = {0};
     char key[PLACE_KEY_MAX];
     struct place p;
     enum status st = ST_OK;
 
+    *q->out_separates = false;
     if (is_missing(c, s))
         return ST_OK;
     TRY(ddl_check_schema(c->catalog, &s->of.name, err));
@@ -114,6 +122,13 @@ static enum status change(struct change *c, const void *stmt, struct err *err)
     }
     if (s->policy != NULL)
         TRY(ddl_check_reachable(c, &p, s->policy, err));
+    if (s->policy != NULL && p.index != NULL && p.index->n_levels > 0) {
+        const struct table *t = catalog_table_by_id(c->catalog, p.table->id);
+
+        *q->out_separates = true;
+        st = ddl_separate_index(c, t, table_index_by_id(t, p.index->id), err);
+        goto out;
+    }
     if (p.index == NULL)
         TRY(ddl_keep_history(c, p.table, place_own(c->named, &p), (const char *)text.ptr, err));
     place_key(&p, key);
@@ -192,12 +207,18 @@ out:
 enum status ddl_set_placement(const struct ddl_env *env, const struct placement_stmt *s,
                               tstamp *out_ts, struct err *err)
 {
-    bool outside = false;
+    bool outside = false, separates;
+    const struct request q = {s, &separates};
+    uint64_t job;
     enum status st;
 
     if (s->policy != NULL)
         TRY(prove(env, s->policy, &outside, err));
-    TRY(ddl_change(env, change, s, NULL, out_ts, err));
+    do {
+        TRY(ddl_change(env, change, &q, &job, out_ts, err));
+        if (separates)
+            TRY(ddl_wait(env, job, err));
+    } while (separates);
     if (outside)
         ddl_notice(
             env, SQLSTATE_OK, "NOTICE",

@@ -10,7 +10,9 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_index_layout.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_writers.h"
 
 /* The indexes of a statement. */
 struct reindex {
@@ -52,16 +54,19 @@ enum status ddl_replace_index(struct change *c, struct table *copy, uint32_t old
                               uint32_t fresh_id, struct err *err)
 {
     const struct index *old = table_index_by_id(copy, old_id);
-    const struct index_collations *collations = table_index_by_id(copy, fresh_id)->collations;
+    const struct index fresh = *table_index_by_id(copy, fresh_id);
     enum status st = ST_OK;
 
     if (old == NULL)
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "the index was dropped while it was being rebuilt");
+    if (fresh.n_levels > 0) /* it may have got a policy during the build */
+        TRY(ddl_check_unplaced(c, copy, old, err));
     TRY(ddl_forget(c, copy, old_id, err));
     ddl_remove_index(copy, table_index_by_id(copy, fresh_id));
     ((struct index *)(uintptr_t)old)->id = fresh_id; /* our own copy */
-    ((struct index *)(uintptr_t)old)->collations = collations;
+    ((struct index *)(uintptr_t)old)->collations = fresh.collations;
+    ((struct index *)(uintptr_t)old)->n_levels = fresh.n_levels;
 out:
     return st;
 }
@@ -70,8 +75,10 @@ out:
 typedef enum status collate_fn(struct change *c, const struct table *t, struct index *io,
                                struct err *err);
 
+/* `move` is NULL if the layout stays. */
 static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_id,
-                            collate_fn *collate, struct err *err)
+                            collate_fn *collate, const struct index_move_order *move,
+                            struct err *err)
 {
     const struct table *t = ddl_latest(c, catalog_table_by_id(c->catalog, table_id));
     const struct index *old = table_index_by_id(t, index_id);
@@ -94,9 +101,14 @@ static enum status add_twin(struct change *c, uint32_t table_id, uint32_t index_
     twin->declared_primary = false;
     twin->replica_identity = false;
     twin->parent_link = 0;
+    twin->n_levels = move != NULL ? move->n_levels : old->n_levels;
     TRY(collate(c, copy, twin, err));
     TRY(ddl_cut_new(c, t, copy, err));
-    TRY(ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
+    filled = move != NULL && move->at_once;
+    if (filled)
+        TRY(ddl_lock_table(c, t, TABLE_EXCLUSIVE, err));
+    TRY(filled ? ddl_fill_all(c, copy, twin, err)
+               : ddl_fill_now(c, copy, twin, TABLE_EXCLUSIVE, &filled, err));
     if (filled)
         TRY(ddl_replace_index(c, copy, old->id, twin->id, err));
     TRY(put_table(c, copy, err));
@@ -106,13 +118,19 @@ out:
     return st;
 }
 
+enum status ddl_move_index(struct change *c, const struct table *t, const struct index *ix,
+                           struct index_move_order move, struct err *err)
+{
+    return add_twin(c, t->id, ix->id, ddl_collate_index, &move, err);
+}
+
 static enum status add_twins(struct change *c, const void *arg, struct err *err)
 {
     const struct reindex *r = arg;
     enum status st = ST_OK;
 
     for (size_t i = r->first; st == ST_OK && i < r->end; i++)
-        st = add_twin(c, r->table_id, r->ids[i], ddl_collate_index, err);
+        st = add_twin(c, r->table_id, r->ids[i], ddl_collate_index, NULL, err);
     return st;
 }
 
@@ -181,7 +199,7 @@ static enum status add_renewed_twins(struct change *c, const void *arg, struct e
     if (t == NULL || t->version != which->table->version)
         return ST_OK;
     for (size_t i = 0; i < which->n && (i == 0 || t->n_indexes + i < CATALOG_INDEXES_MAX); i++)
-        TRY(add_twin(c, t->id, which->ids[i], renew_versions, err));
+        TRY(add_twin(c, t->id, which->ids[i], renew_versions, NULL, err));
 out:
     return st;
 }

@@ -1,11 +1,21 @@
 /*
- * ddl_reindex.h - rebuilding the indexes that another version of ICU has made, without a session.
+ * ddl_reindex.h - rebuilding an index in another layout, or after another version of ICU made it.
  * Thread: any; the call blocks.
  */
 #ifndef MRD_SQL_DDL_REINDEX_H
 #define MRD_SQL_DDL_REINDEX_H
 
 #include "sql/ddl/ddl.h"
+
+struct change;
+
+struct index_move_order {
+    size_t n_levels; /* as struct index has it */
+    bool at_once;    /* no part of the work is left to a job */
+};
+/* Rebuilds a public secondary index as REINDEX does, as a part of the change. */
+enum status ddl_move_index(struct change *c, const struct table *t, const struct index *ix,
+                           struct index_move_order move, struct err *err) MRD_CHECKED;
 
 struct outdated_indexes {
     const struct table *table;

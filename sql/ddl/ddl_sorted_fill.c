@@ -138,11 +138,12 @@ static void release(void *scratch)
 }
 
 /* Before the gate a writer may run an older release, which leaves no tombstone in a unique index.
- * Deferrable keys and exclusions are checked row by row, and a rewrite is in order already. */
+ * Deferrable keys and exclusions are checked row by row. A rewrite is in order already, and
+ * interleaved entries land next to the rows that are being read. */
 static bool may_sort(const struct ddl_env *env, const struct index *ix)
 {
     return version_allows(txn_cluster_version(env->space), FEATURE_HEADS) && !ix->primary &&
-           !ix->deferrable && ix->exclusion == NULL;
+           !ix->deferrable && ix->exclusion == NULL && ix->n_levels == 0;
 }
 
 static enum status attach(const struct ddl_env *env, const struct chunk *k, struct job_slice *s,

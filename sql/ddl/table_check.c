@@ -101,12 +101,13 @@ static enum status visit(struct checker *c, const struct index *ix, visit_fn fn,
 {
     struct txn_scan *scan = NULL;
     struct txn_scan_options o = {.lock = TXN_LOCK_NONE};
+    struct scanned_index scanned = {c->t, ix};
     struct buf start = {0}, end = {0};
     struct bytes key, value;
     enum status st = ST_OK;
 
     row_put_range(&start, &end, c->t, ix);
-    row_leave_out_others(&o, c->t, ix);
+    row_keep_to_index(&o, &scanned);
     o.start = buf_bytes(&start);
     o.end = buf_bytes(&end);
     TRY(txn_scan_open(c->txn, &o, &scan, err));

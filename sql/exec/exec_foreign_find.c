@@ -165,7 +165,8 @@ static enum status open_scan(struct child_reader *r, struct err *err)
 {
     struct txn_scan_options o = {.start = r->span.start, .end = r->span.end, .lock = r->lock};
 
-    row_leave_out_others(&o, r->link->child, r->span.index);
+    r->scanned = (struct scanned_index){r->link->child, r->span.index};
+    row_keep_to_index(&o, &r->scanned);
     return txn_scan_open(r->f->e.txn, &o, &r->scan, err);
 }
 

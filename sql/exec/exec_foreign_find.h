@@ -35,6 +35,7 @@ struct child_reader {
     tstamp ts;          /* of the snapshot; 0: the span is locked */
     enum txn_lock lock; /* of the reads */
     struct txn_scan *scan;
+    struct scanned_index scanned;
     bool ended;
     struct candidate rows[TXN_GETS_MAX];
     size_t n_rows;

@@ -36,7 +36,7 @@ const struct link *link_of_key(struct foreign *f, const struct table *t, const s
 static struct txn_scan_options key_scan(const struct table *t, const struct index *ix,
                                         const struct datum *row, struct buf *start, struct buf *end)
 {
-    row_put_prefix(start, t->id, ix->id);
+    row_put_start(start, t, ix);
     for (size_t i = 0; i < ix->n_parts; i++)
         row_put_next(start, t, ix, i, &row[ix->parts[i].column]);
     buf_put(end, start->ptr, start->len);

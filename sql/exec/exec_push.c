@@ -7,9 +7,23 @@
 #include "sql/catalog/row.h"
 #include "sql/types/type_ops.h"
 
-enum { INDEX_IS_UNIQUE = 1, INDEX_IS_PRIMARY = 2 };
+enum { INDEX_IS_UNIQUE = 1, INDEX_IS_PRIMARY = 2, INDEX_HAS_LEVELS = 4 };
 enum { COLUMN_WANTED = 1, COLUMN_HAS_MISSING = 2 };
 enum { NO_NAME = UINT16_MAX };
+
+bool push_meets_others(const struct plan *p)
+{
+    const struct table *t = p->scan.rte->table;
+    const struct index *ix = p->scan.index;
+
+    if (ix->n_levels == 0)
+        return row_is_mixed(t, ix);
+    for (size_t i = 0; i < p->scan.sets[0].n; i++) {
+        if (p->scan.sets[0].bounds[i].n_parts < index_n_shared_parts(t, ix))
+            return true;
+    }
+    return false;
+}
 
 /* Writing. Columns that nobody needs are left out; the others are called by their place among those that go. */
 
@@ -53,8 +67,11 @@ static bool put_columns(struct buf *out, const struct plan *p, const bool *want,
 static void put_index(struct buf *out, const struct index *ix, const uint16_t *names)
 {
     buf_put_varint(out, ix->id);
-    buf_put_u8(
-        out, (uint8_t)((ix->unique ? INDEX_IS_UNIQUE : 0) | (ix->primary ? INDEX_IS_PRIMARY : 0)));
+    buf_put_u8(out,
+               (uint8_t)((ix->unique ? INDEX_IS_UNIQUE : 0) | (ix->primary ? INDEX_IS_PRIMARY : 0) |
+                         (ix->n_levels > 0 ? INDEX_HAS_LEVELS : 0)));
+    if (ix->n_levels > 0)
+        buf_put_varint(out, ix->n_levels);
     buf_put_varint(out, ix->n_parts);
     for (size_t i = 0; i < ix->n_parts; i++) {
         buf_put_varint(out, names[ix->parts[i].column]);
@@ -224,10 +241,12 @@ static bool get_index(struct rd *in, struct pushed *p, struct index *out)
 {
     uint64_t id = rd_varint(in), n, column;
     uint8_t flags = rd_u8(in), dir;
+    const uint64_t n_levels = (flags & INDEX_HAS_LEVELS) != 0 ? rd_varint(in) : 0;
     struct index_part *parts;
 
     n = rd_varint(in);
-    if (in->bad || id > UINT32_MAX || n > CATALOG_KEY_PARTS_MAX)
+    if (in->bad || id > UINT32_MAX || n > CATALOG_KEY_PARTS_MAX || n_levels > p->table.n_levels ||
+        (n_levels > 0 && p->table.levels[n_levels - 1].n_parts > n))
         return false;
     parts = arena_zalloc(&p->mem, ((size_t)n + 1) * sizeof *parts);
     for (size_t i = 0; i < n; i++) {
@@ -247,7 +266,8 @@ static bool get_index(struct rd *in, struct pushed *p, struct index *out)
                           .primary = (flags & INDEX_IS_PRIMARY) != 0,
                           .state = INDEX_PUBLIC,
                           .parts = parts,
-                          .n_parts = (size_t)n};
+                          .n_parts = (size_t)n,
+                          .n_levels = (size_t)n_levels};
     return !in->bad;
 }
 
@@ -338,7 +358,7 @@ enum pushed_verdict pushed_ask(struct pushed *p, struct bytes key, struct bytes 
 
     if (p->row_mem.used > 0)
         arena_reset(&p->row_mem);
-    if (p->table.has_inner && !row_is_of(&p->table, key))
+    if (p->table.has_inner && !row_is_in_index(&p->table, &p->indexes[1], key))
         return PUSHED_FAILS;
     if (row_decode(&p->table, &p->indexes[1], key, value, p->want, p->frame.slots, &p->row_mem,
                    &err) != ST_OK ||
@@ -390,7 +410,7 @@ static bool skip_other_tables(void *filter, struct bytes key, struct buf *out_st
 {
     const struct pushed *p = filter;
 
-    return row_foreign_span(&p->table, key, out_start, out_end);
+    return row_foreign_span(&p->table, &p->indexes[1], key, out_start, out_end);
 }
 
 static mvcc_skip_fn *skip_of(void *filter)

@@ -23,6 +23,9 @@ enum {
     PUSH_MS = 20                       /* of work in one answer */
 };
 
+/* Returns whether keys of other indexes may lie in the spans of the scan. The entries that an
+ * interleaved index has in one ancestor's row are adjacent. */
+bool push_meets_others(const struct plan *scan);
 /* The first *out_n of the scan's filters, as many as can leave, into mem; empty: none can. `ev` has what stands still.
  * A scan of an interleaved table gets a filter in any case, with which the leader skips the other tables. */
 struct bytes push_pack(const struct plan *scan, const struct eval *ev, struct arena *mem,

@@ -406,7 +406,7 @@ static bool is_own_row(const struct node *n, struct bytes key)
 
     if (bytes_eq(key, bytes_of(last->bytes, last->len)))
         return true;
-    if (!row_is_of(n->plan->scan.rte->table, key))
+    if (!row_is_in_index(n->plan->scan.rte->table, n->plan->scan.index, key))
         return false;
     if (key.len <= sizeof last->bytes) {
         memcpy(last->bytes, key.ptr, key.len);
@@ -469,7 +469,7 @@ static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start
     const struct node *n = arg;
 
     return !is_own_row(n, key) &&
-           row_foreign_span(n->plan->scan.rte->table, key, out_start, out_end);
+           row_foreign_span(n->plan->scan.rte->table, n->plan->scan.index, key, out_start, out_end);
 }
 
 /* Made when a scan turns out to be long. */
@@ -508,7 +508,9 @@ static void expect_rows(struct node *n, const struct key_span *s)
 
     buf_reset(first_row);
     row_put_start(first_row, t, &t->indexes[0]);
-    txn_expect_read(n->run->o.txn, s->start, buf_bytes(first_row), lock_of(n));
+    txn_expect_read(n->run->o.txn, s->start,
+                    n->plan->scan.index->n_levels > 0 ? s->start : buf_bytes(first_row),
+                    lock_of(n));
 }
 
 static enum status open_span(struct node *n, const struct key_span *s, struct err *err)
@@ -523,7 +525,7 @@ static enum status open_span(struct node *n, const struct key_span *s, struct er
                                  .read_ahead = n->scan.wanted == 0,
                                  .reducer_packed =
                                      n->scan.reduced_for != NULL ? reducer_packed : NULL};
-    bool mixed = row_is_mixed(p->scan.rte->table, p->scan.index);
+    bool mixed = push_meets_others(p);
 
     if (p->scan.n_early > 0 || mixed) {
         if (n->scan.early_mem == NULL)

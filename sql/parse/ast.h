@@ -718,10 +718,6 @@ struct index_column {
     const struct qual_name *op;        /* EXCLUDE: the operator after WITH; otherwise NULL */
 };
 
-/* Marks an index that placement_setup (sql/catalog/dump_options.h) creates, so pg_dump's own
- * statement for it is skipped. */
-#define OPTION_CREATED_WITH_TABLE "created_with_table"
-
 struct create_index_stmt {
     bool unique;
     bool concurrently;
@@ -736,6 +732,7 @@ struct create_index_stmt {
     struct constraint_options options; /* of the constraint that asks for it */
     int pos;                           /* of the name, or of the statement */
     struct table_options storage;      /* WITH (...) */
+    struct qual_name interleave;       /* INTERLEAVE IN; without a name if there is none */
 };
 
 /* CREATE SEQUENCE, ALTER SEQUENCE */

@@ -58,10 +58,10 @@ static bool opens_policy(const struct token *t, const struct token *last, int be
            strcmp(last->str, "placement") == 0;
 }
 
-/* No keyword of PostgreSQL's: behind CREATE TABLE (...) alone. */
+/* No keyword of PostgreSQL's: it only follows the definition of a table or an index. */
 static bool is_interleave(const struct token *t, int last)
 {
-    return t->kind == TK_ID && (last == TK_RP || last == TK_COMMA) &&
+    return t->kind == TK_ID && (last == TK_RP || last == TK_COMMA || last == TK_DISTINCT) &&
            strcmp(t->str, "interleave") == 0;
 }
 

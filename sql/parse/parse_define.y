@@ -276,7 +276,9 @@ constraint_elem(A) ::= FOREIGN(T) KEY LP names(L) RP REFERENCES references(R). {
 
 %type create_index {struct stmt *}
 create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name(N) ON only_relation(R)
-                    opt_method(M) LP index_columns(L) RP opt_include(I) nulls_distinct(D) opt_storage(O) opt_where(W). {
+                    opt_method(M) LP index_columns(L) RP opt_include(I) nulls_distinct(D) opt_storage(O)
+                    index_parent(P) opt_where(W). {
+    L->interleave = P;
     L->options.nulls_same = D != 0;
     L->unique = U != 0;
     L->concurrently = C != 0;
@@ -292,6 +294,10 @@ create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name
     L->where = W;
     A = stmt_new(p, STMT_CREATE_INDEX, L);
 }
+%type index_parent {struct qual_name}
+index_parent(A) ::= . { A = (struct qual_name){0}; }
+index_parent(A) ::= INTERLEAVE IN relation(R). { A = R; }
+index_parent(A) ::= COMMA INTERLEAVE IN relation(R). { A = R; }
 nulls_distinct(A) ::= . { A = 0; }
 nulls_distinct(A) ::= NULLS DISTINCT. { A = 0; }
 nulls_distinct(A) ::= NULLS NOT DISTINCT. { A = 1; }

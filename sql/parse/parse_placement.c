@@ -96,17 +96,13 @@ struct stmt *show_placement_new(struct parser *p, struct token topic, struct tok
 
 static bool is_index_option(const char *method, const char *name)
 {
-    static const char *const options[][2] = {{"btree", "fillfactor"},
-                                             {"btree", "deduplicate_items"},
-                                             {"btree", "vacuum_cleanup_index_scale_factor"},
-                                             {"hash", "fillfactor"},
-                                             {"gist", "fillfactor"},
-                                             {"gist", "buffering"},
-                                             {"spgist", "fillfactor"},
-                                             {"gin", "fastupdate"},
-                                             {"gin", "gin_pending_list_limit"},
-                                             {"brin", "pages_per_range"},
-                                             {"brin", "autosummarize"}};
+    static const char *const options[][2] = {
+        {"btree", "fillfactor"},      {"btree", "deduplicate_items"},
+        {"btree", OPTION_INTERLEAVE}, {"btree", "vacuum_cleanup_index_scale_factor"},
+        {"hash", "fillfactor"},       {"gist", "fillfactor"},
+        {"gist", "buffering"},        {"spgist", "fillfactor"},
+        {"gin", "fastupdate"},        {"gin", "gin_pending_list_limit"},
+        {"brin", "pages_per_range"},  {"brin", "autosummarize"}};
 
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
         if (strcmp(method, options[i][0]) == 0 && strcmp(name, options[i][1]) == 0)

@@ -193,8 +193,11 @@ enum status session_show_create(struct session *s, const struct show_stmt *t,
 {
     struct buf statements = {0}; /* each one terminated */
     struct arena mem;
-    struct dump_options o = {
-        .env = &s->env, .mem = &mem, .emit = append_statement, .arg = &statements};
+    struct dump_options o = {.env = &s->env,
+                             .mem = &mem,
+                             .emit = append_statement,
+                             .arg = &statements,
+                             .names_index_parents = true};
     enum status st;
 
     arena_init(&mem, 0);

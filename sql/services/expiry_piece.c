@@ -91,6 +91,7 @@ static enum status find_edge(struct piece_slice *k, struct txn *txn, struct txn_
 {
     const struct table *t = k->p.table;
     const struct index *ix = expiry_key(t);
+    struct scanned_index scanned = {t, ix};
     const struct func_env env = {.enums = &k->x.catalog->enums};
     struct arena *mem = k->x.slice->mem;
     struct datum *row = arena_zalloc(mem, t->n_columns * sizeof *row);
@@ -103,7 +104,7 @@ static enum status find_edge(struct piece_slice *k, struct txn *txn, struct txn_
 
     for (size_t i = 0; i < ix->n_parts; i++)
         wanted[ix->parts[i].column] = true;
-    row_leave_out_others(&o, t, ix);
+    row_keep_to_index(&o, &scanned);
     TRY(txn_scan_open(txn, &o, &scan, err));
     TRY(txn_scan_next(scan, &key, &value, err));
     TRY(row_decode(t, ix, key, value, wanted, row, mem, err));

@@ -345,6 +345,29 @@ out:
     return st;
 }
 
+/* The same for the interleaved indexes that the table no longer has. */
+static enum status discard_interleaved_entries(struct table_work *j, struct err *err)
+{
+    struct buf from = {0}, to = {0};
+    struct txn_write *writes;
+    size_t n;
+    enum status st;
+
+    row_put_range(&from, &to, j->is, &j->is->indexes[0]);
+    TRY(txn_written(j->w.txn, buf_bytes(&from), buf_bytes(&to), &j->row_mem, &writes, &n, err));
+    for (size_t i = 0; i < n; i++) {
+        const uint32_t id = writes[i].deletes ? 0 : row_interleaved_index_of(j->is, writes[i].key);
+
+        if (id > j->is->indexes[0].id && table_index_by_id(j->is, id) == NULL)
+            TRY(txn_delete(j->w.txn, writes[i].key, err));
+    }
+out:
+    arena_reset(&j->row_mem);
+    buf_fini(&from);
+    buf_fini(&to);
+    return st;
+}
+
 /* The span of an abandoned index may have been erased by the time of the commit, so entries would
  * stay there for good. Such an index may have come and gone since `was`. */
 static enum status leave_abandoned_indexes(struct table_work *j, struct err *err)
@@ -361,6 +384,8 @@ static enum status leave_abandoned_indexes(struct table_work *j, struct err *err
         if (first < end)
             TRY(discard_entries(j, first, end, err));
     }
+    if (t->n_levels > 0)
+        TRY(discard_interleaved_entries(j, err));
 out:
     return st;
 }

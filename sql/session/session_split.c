@@ -77,7 +77,11 @@ static enum status put_key(struct session *s, const struct border *at,
 
         TRY(bind_value(&opts, values->items[i], c->type, c->typmod, &bound, err));
         TRY(bx_eval(bound, &ev, &v, err));
-        row_put_next(out, at->table, ix, i, &v);
+        /* An index must not be split off from the rows that it is interleaved with. */
+        if (i + 1 == values->n && i < index_n_shared_parts(at->table, ix) && !ix->primary)
+            row_put_part(out, &v, ix->parts[i].dir);
+        else
+            row_put_next(out, at->table, ix, i, &v);
     }
 out:
     return st;

@@ -8,6 +8,7 @@
 #include "sql/catalog/protection.h"
 #include "sql/catalog/publication.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/index_options.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"

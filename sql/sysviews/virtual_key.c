@@ -40,13 +40,15 @@ struct virtual_key virtual_key_of(const struct catalog *c, struct bytes key)
         k.table = catalog_table_by_id(c, (uint32_t)k.table_id);
     if (k.table != NULL)
         k.index = table_index_by_id(k.table, (uint32_t)k.index_id);
-    while (k.index != NULL && row_is_mixed(k.table, k.index) && row_inner(k.table, key, &in)) {
+    while (k.index != NULL && k.index->primary && k.table->has_inner &&
+           row_inner(k.table, key, &in)) {
         const struct table *inner = catalog_table_by_id(c, in.table);
+        const struct index *ix = table_index_by_id(inner, in.index);
 
-        if (inner == NULL || inner->indexes[0].id != in.index)
+        if (ix == NULL)
             break; /* it has been dropped */
         k.table = inner;
-        k.index = &inner->indexes[0];
+        k.index = ix;
     }
     return k;
 }

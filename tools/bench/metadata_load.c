@@ -14,6 +14,7 @@ static const char *const schema[] = {
     "CREATE TABLE meta_files (ns_id bigint, file_id bigint, parent bigint NOT NULL, "
     "name varchar(255) NOT NULL, size bigint NOT NULL, rev bigint NOT NULL, mtime bigint NOT NULL, "
     "deleted smallint NOT NULL, PRIMARY KEY (ns_id, file_id)) INTERLEAVE IN PARENT meta_namespaces",
+    /* It is interleaved too, from cluster version 3 on. */
     "CREATE INDEX meta_files_by_parent ON meta_files (ns_id, parent, name)",
     "CREATE TABLE meta_journal (ns_id bigint, seq bigint, file_id bigint NOT NULL, "
     "op smallint NOT NULL, rev bigint NOT NULL, size bigint NOT NULL, mtime bigint NOT NULL, "
@@ -49,15 +50,12 @@ static bool split(const struct metadata_bench *b, struct mrd_conn *c)
     for (int64_t i = b->n_tablets - 1; ok && i >= 0; i--) {
         int64_t first = 1 + i * b->n_namespaces / b->n_tablets;
 
-        ok =
-            bench_sql(c, "ALTER INDEX meta_files_by_parent SPLIT AT VALUES (%" PRId64 ")", first) &&
-            bench_sql(c, "ALTER TABLE meta_namespaces SPLIT AT VALUES (%" PRId64 ")", first);
+        ok = bench_sql(c, "ALTER TABLE meta_namespaces SPLIT AT VALUES (%" PRId64 ")", first);
     }
     return ok;
 }
 
-/* The ranges take turns among their replicas. The rows and the index entries of a range get the
- * same leader if they have the same replicas. */
+/* The ranges take turns among their replicas. */
 static bool place_leaders(struct mrd_conn *c)
 {
     static const char sql[] =
@@ -66,7 +64,7 @@ static bool place_leaders(struct mrd_conn *c)
         "FROM (SELECT tablet_id, string_to_array(replicas, ',') AS nodes, dense_rank() OVER "
         "             (ORDER BY substring(start_key FROM '[(]([0-9]+)')::bigint) AS turn "
         "      FROM meridian.tablets "
-        "      WHERE start_key ~ '^meta_(namespaces|files@meta_files_by_parent)[(]') t";
+        "      WHERE start_key ~ '^meta_namespaces[(]') t";
     struct buf statements = {0};
     struct mrd_rows *rows = NULL;
     bool ok = mrd_query(c, sql, &rows) == MRD_OK || bench_sql_failed(c);

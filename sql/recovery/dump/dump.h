@@ -46,6 +46,8 @@ struct dump_options {
     /* A table that has its residency from the cluster's policy keeps it wherever it is created. */
     bool carry_residency;
     bool omit_placement;
+    /* Prints INTERLEAVE IN for indexes. Without it they follow the default wherever they land. */
+    bool names_index_parents;
     bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;

@@ -506,6 +506,10 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
                    pg_column_text(&d->text, t, ix->included[i]));
     buf_printf(&sql, ")%s", ix->nulls_same ? " NULLS NOT DISTINCT" : "");
     put_index_options(d, &sql, t, ix);
+    if (ix->n_levels > 0 && d->o->names_index_parents)
+        buf_printf(
+            &sql, " INTERLEAVE IN %s",
+            dump_name(d, catalog_object_by_id(d->catalog, t->levels[ix->n_levels - 1].table)));
     if (ix->partial)
         buf_printf(&sql, " WHERE %s", pg_condition_text(&d->text, t, ix));
     emit_for_index(d, table, ix, arena_strndup(d->mem, (const char *)sql.ptr, sql.len));

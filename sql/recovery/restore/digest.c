@@ -187,9 +187,11 @@ static enum status digest_stored(struct digester *d, const struct index *ix,
                                    .lock = own != NULL ? TXN_LOCK_NONE : TXN_LOCK_SHARED},
         &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
+        if (row_is_mixed(d->t, ix) && !row_is_in_index(d->t, ix, key))
+            continue;
         if (ix != d->t->indexes)
             add_entry(sum, key, value);
-        else if (!row_is_mixed(d->t, ix) || row_is_of(d->t, key))
+        else
             TRY(add_stored_row(d, key, value, sum, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;

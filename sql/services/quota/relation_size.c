@@ -23,9 +23,11 @@ struct spans {
 static void collect(struct size_meter *m, const struct table *t, size_t first, size_t end,
                     struct spans *io, struct err *err)
 {
-    for (size_t i = first == 0 && t->n_levels > 0 ? 1 : first; i < end; i++) {
+    for (size_t i = first; i < end; i++) {
         struct buf low = {0}, high = {0};
 
+        if (index_n_levels(t, &t->indexes[i]) > 0)
+            continue;
         row_put_range(&low, &high, t, &t->indexes[i]);
         if (!catalog_is_temp(t->id))
             *ARRAY_PUSH(io) =

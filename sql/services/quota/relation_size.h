@@ -1,7 +1,7 @@
 /*
  * relation_size.h - stored bytes of relations, as txn/admin/span_size.h measures them.
  *
- * The rows of an interleaved table count as part of its outermost parent. Each call adds to
+ * Interleaved rows and entries count as part of their outermost parent. Each call adds to
  * m->bytes. Thread: any; the calls may block.
  */
 #ifndef MRD_SQL_RELATION_SIZE_H

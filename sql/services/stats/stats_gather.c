@@ -63,7 +63,7 @@ static bool skip_other_tables(void *arg, struct bytes key, struct buf *out_start
 {
     const struct gatherer *g = arg;
 
-    return row_foreign_span(g->t, key, out_start, out_end);
+    return row_foreign_span(g->t, g->t->indexes, key, out_start, out_end);
 }
 
 static void copy_row(struct gatherer *g, const struct sampled *from)

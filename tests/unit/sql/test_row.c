@@ -521,7 +521,7 @@ static void row_of_interleaved_table_lies_behind_its_parent(void **state)
     }
     for (size_t i = 0; i < 8; i++) { /* a foreign span holds its key, and no row of the table */
         const struct table *t = i < 4 ? &parent : &child;
-        bool foreign = row_foreign_span(t, buf_bytes(&keys[i % 4]), &start, &end);
+        bool foreign = row_foreign_span(t, t->indexes, buf_bytes(&keys[i % 4]), &start, &end);
 
         assert_int_equal(foreign, !row_is_of(t, buf_bytes(&keys[i % 4])));
         for (size_t k = 0; foreign && k < 4; k++)
