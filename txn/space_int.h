@@ -206,16 +206,17 @@ struct txn {
     uint32_t n_refusals;   /* of its fan-outs for locks (T45) */
     uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */
     uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */
-    tstamp commit_before;  /* of one that has no lease: the bound of a batch (private.c) */
-    struct staging *staging;   /* owned (staging.h); NULL: nothing was staged */
-    struct wbuf *moves;        /* owned (row_moves.h); NULL: no row has changed its key */
-    struct privates *privates; /* owned (private.h); NULL: it has no such range */
-    struct step_log *steps;    /* owned (steps.h); NULL: no published row was written */
-    struct large_keys *large;  /* owned (large.h); NULL: it has met no large value */
-    bool reads_as_stored;      /* txn_read_as_stored */
-    struct txn_local *local;   /* or NULL */
-    uint64_t local_view;       /* as txn_view_use() was told */
-    struct op op;              /* the commit */
+    struct commit_position after; /* see txn_follow() */
+    tstamp commit_before;         /* of one that has no lease: the bound of a batch (private.c) */
+    struct staging *staging;      /* owned (staging.h); NULL: nothing was staged */
+    struct wbuf *moves;           /* owned (row_moves.h); NULL: no row has changed its key */
+    struct privates *privates;    /* owned (private.h); NULL: it has no such range */
+    struct step_log *steps;       /* owned (steps.h); NULL: no published row was written */
+    struct large_keys *large;     /* owned (large.h); NULL: it has met no large value */
+    bool reads_as_stored;         /* txn_read_as_stored */
+    struct txn_local *local;      /* or NULL */
+    uint64_t local_view;          /* as txn_view_use() was told */
+    struct op op;                 /* the commit */
     struct txn_tables tables;
     struct txn_done done;
     struct txn_proof *proof; /* owned; NULL: none is wanted, or there is no commit yet */

@@ -121,10 +121,14 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
                                       .lock_timeout_ns = session_lock_timeout(s),
                                       .never = !wait};
     struct func_lock lock = slot_lock(name);
-    struct held_slot *h = xcalloc(1, sizeof *h);
+    struct held_slot *h;
     bool got = false;
-    enum status st;
+    enum status st = overlap_await(s, err);
 
+    *out = NULL;
+    if (st != ST_OK)
+        return st;
+    h = xcalloc(1, sizeof *h);
     arena_init(&h->mem, 0);
     h->row.name = arena_strdup(&h->mem, name);
     h->next = s->slots;

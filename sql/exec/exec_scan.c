@@ -506,11 +506,10 @@ static void expect_rows(struct node *n, const struct key_span *s)
     const struct table *t = n->plan->scan.rte->table;
     struct buf *first_row = &n->run->o.pool->key;
 
-    buf_reset(first_row);
-    row_put_start(first_row, t, &t->indexes[0]);
-    txn_expect_read(n->run->o.txn, s->start,
-                    n->plan->scan.index->n_levels > 0 ? s->start : buf_bytes(first_row),
-                    lock_of(n));
+    buf_assign(first_row, n->plan->scan.index->n_levels > 0 ? s->start : bytes_str(""));
+    if (first_row->len == 0) /* interleaved entries lie beside their rows */
+        row_put_start(first_row, t, &t->indexes[0]);
+    txn_expect_read(n->run->o.txn, s->start, buf_bytes(first_row), lock_of(n));
 }
 
 static enum status open_span(struct node *n, const struct key_span *s, struct err *err)

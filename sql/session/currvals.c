@@ -5,17 +5,22 @@
 #include "base/check.h"
 #include "base/mutant.h"
 
+void currvals_copy(const struct currvals *c, const struct currval_mark *at,
+                   struct currval_mark *out)
+{
+    const struct currval_list *from = at != NULL && at->saved != NULL ? at->saved : &c->now;
+
+    out->saved = xcalloc(1, sizeof *out->saved);
+    for (size_t i = 0; i < from->n; i++)
+        *ARRAY_PUSH(out->saved) = from->items[i];
+    out->saved->latest = from->latest;
+    out->saved->rng = from == &c->now ? *c->rng : from->rng;
+}
+
 static void save(const struct currvals *c, struct currval_mark *mark)
 {
-    const struct currval_list *now = &c->now;
-
-    if (mark->saved != NULL)
-        return;
-    mark->saved = xcalloc(1, sizeof *mark->saved);
-    for (size_t i = 0; i < now->n; i++)
-        *ARRAY_PUSH(mark->saved) = now->items[i];
-    mark->saved->latest = now->latest;
-    mark->saved->rng = *c->rng;
+    if (mark->saved == NULL)
+        currvals_copy(c, NULL, mark);
 }
 
 static void before_change(struct currvals *c)
@@ -25,7 +30,7 @@ static void before_change(struct currvals *c)
         save(c, mark);
 }
 
-static void drop_saved(struct currval_mark *mark)
+void currvals_drop(struct currval_mark *mark)
 {
     if (mark->saved == NULL)
         return;
@@ -36,7 +41,7 @@ static void drop_saved(struct currval_mark *mark)
 
 void currvals_fini(struct currvals *c)
 {
-    drop_saved(&c->txn);
+    currvals_drop(&c->txn);
     ARRAY_FINI(&c->now);
 }
 
@@ -75,7 +80,7 @@ void currvals_forget(struct currvals *c)
 
 void currvals_begin_txn(struct currvals *c)
 {
-    drop_saved(&c->txn);
+    currvals_drop(&c->txn);
     if (*c->is_seeded)
         save(c, &c->txn);
 }
@@ -98,7 +103,7 @@ void currvals_go_back(struct currvals *c, struct currval_mark *mark)
         *c->rng = mark->saved->rng;
     c->now = *mark->saved;
     *mark->saved = abandoned;
-    drop_saved(mark);
+    currvals_drop(mark);
     if (*c->is_seeded) /* for the next repetition */
         save(c, mark);
 }
@@ -107,5 +112,5 @@ void currvals_release(struct currvals *c, struct currval_mark *mark)
 {
     ASSERT(c->marks == mark);
     c->marks = mark->next;
-    drop_saved(mark);
+    currvals_drop(mark);
 }

@@ -49,5 +49,10 @@ void currvals_begin_txn(struct currvals *c);
 void currvals_mark(struct currvals *c, struct currval_mark *mark);
 void currvals_go_back(struct currvals *c, struct currval_mark *mark);
 void currvals_release(struct currvals *c, struct currval_mark *mark);
+/* Makes a mark that may be moved, of the values at another one or, if that is NULL, of the present.
+ * currvals_drop() frees it. */
+void currvals_copy(const struct currvals *c, const struct currval_mark *at,
+                   struct currval_mark *out);
+void currvals_drop(struct currval_mark *mark);
 
 #endif

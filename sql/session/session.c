@@ -249,6 +249,7 @@ void session_close(struct session *s)
     if (session_settle(s, NULL) != ST_OK)
         s->state = SESSION_IDLE; /* nobody is there to hear of it */
     session_rollback(s);
+    overlap_close(s);
     subscriber_close(s->subscriber);
     session_free_portals(s);
     session_cache_close(s);

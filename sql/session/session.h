@@ -107,6 +107,9 @@ struct sql_sink {
      * nothing that the sink gets from here on may leave before *out has been told that it is committed, and session_settle() comes
      * before anything but session_sync(). NULL: commits are waited for. */
     bool (*leave)(void *arg, struct txn_told *out);
+    /* Is asked before `leave`, and is like it. But the next batches may run before the commit is
+     * settled, by the calls of overlap.h. May be NULL. */
+    bool (*overlap)(void *arg, struct txn_told *out);
     const struct sql_copy *copy;           /* NULL: COPY is refused */
     const struct sql_copy_both *copy_both; /* NULL: START_REPLICATION is refused */
 };

@@ -434,6 +434,7 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
             sink->empty(sink->arg);
         goto out;
     }
+    TRY(overlap_admit(s, p->prepared, err));
     join_batch(s, max_rows, next);
     s->last = next == SESSION_NEXT_SYNC && max_rows == 0;
     s->running = p;

@@ -20,6 +20,7 @@
 #include "sql/services/quota/quotas.h"
 #include "sql/services/stats/stats_cache.h"
 #include "sql/session/catch_up.h"
+#include "sql/session/overlap.h"
 #include "sql/session/plan_choice.h"
 #include "sql/session/routines.h"
 #include "sql/session/session.h"
@@ -298,12 +299,8 @@ struct session {
 
     bool has_committed_part; /* see session_has_committed_part() */
     bool last; /* nothing but Sync follows in this call: its commit may be left to itself */
-    struct {
-        struct txn *txn; /* NULL: none */
-        uint64_t again_from;
-        int tries;
-        int64_t deadline_mono_ns;
-    } left_commit; /* on its way; what a failure needs of the batch, which is over */
+    struct left_commit left_commit;
+    struct overlap *overlap; /* owned; NULL until commits first overlap */
     tstamp last_commit;
     tstamp last_age;
     struct wants wants;     /* of txn, and of those before it while there is contention */

@@ -210,6 +210,8 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
         *out_got = true;
         return ST_OK;
     }
+    if (!for_txn && (st = overlap_await(s, err)) != ST_OK)
+        return st;
     s->locks->watch = (struct deadlock_watch){0};
     s->locks->shown.wanted = *lock;
     st = for_txn ? take_for_txn(s, lock, &how, out_got, err)

@@ -117,6 +117,8 @@ void session_objectives_end(struct session *s, int64_t duration_ns, enum status 
 {
     if (session_leaves(s))
         s->stats.objectives.in_flight = coverage_of(s);
+    else if (overlap_has_statement(s))
+        overlap_count_later(s, coverage_of(s));
     else
         count(s, coverage_of(s), duration_ns, st, err);
 }

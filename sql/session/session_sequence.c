@@ -211,6 +211,7 @@ static enum status set(void *arg, int64_t oid, int64_t value, bool called, struc
         TRY(altered_lock_numbered(s, false, err));
     TRY(sequence_of(s, oid, RIGHT_UPDATE, &o, err));
     TRY(check_writable(s, o, "setval", err));
+    TRY(overlap_await(s, err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL ? own_sequences_set(&s->own_sequences, s->txn, o, value, called, &how, err)
                        : change_shared(s, shared, call, NULL, err));

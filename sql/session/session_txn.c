@@ -267,6 +267,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
     } else {
         tstamp start = txn_id_of(s->txn).start;
 
+        overlap_follow(s);
         txn_on_schema(s->txn, renew_between, s);
         txn_before_commit(s->txn, catch_up_in_commit);
         s->last_age = age != 0 ? age : start; /* a third attempt is as old as the first */
@@ -357,16 +358,30 @@ static void close_runs(struct session *s)
     }
 }
 
+bool session_may_leave_commit(const struct session *s)
+{
+    return s->last && s->txn != NULL && s->committed == NULL && s->mode == TXN_READ_WRITE &&
+           s->sink != NULL && s->sink->leave != NULL && !settings_unsettled(s->settings) &&
+           !session_holds_locks(s); /* one may have to be released after the commit */
+}
+
+struct left_commit session_take_left_commit(struct session *s)
+{
+    const struct left_commit c = {s->txn, s->batch.kept ? 0 : s->batch.first_made, s->tries,
+                                  s->deadline_mono_ns};
+
+    activity_end_txn(s->activity);
+    s->txn = NULL;
+    return c;
+}
+
 /* The last commit of a call may be left to itself once it is proposed: then whoever ends it answers the client, and this thread
  * is free for what the client says next. */
 static bool leave_commit(struct session *s)
 {
     struct txn_told told;
 
-    if (!s->last || s->txn == NULL || s->committed != NULL || s->mode != TXN_READ_WRITE ||
-        s->sink == NULL || s->sink->leave == NULL || settings_unsettled(s->settings) ||
-        session_holds_locks(s) /* one may have to be released after the commit */ ||
-        !s->sink->leave(s->sink->arg, &told))
+    if (!session_may_leave_commit(s) || !s->sink->leave(s->sink->arg, &told))
         return false;
     s->last = false;
     session_limit_waits(s);
@@ -374,12 +389,7 @@ static bool leave_commit(struct session *s)
         s->stats.wait.commits = false;
         return false;
     }
-    activity_end_txn(s->activity);
-    s->left_commit.txn = s->txn;
-    s->left_commit.again_from = s->batch.kept ? 0 : s->batch.first_made;
-    s->left_commit.tries = s->tries;
-    s->left_commit.deadline_mono_ns = s->deadline_mono_ns;
-    s->txn = NULL;
+    s->left_commit = session_take_left_commit(s);
     return true;
 }
 
@@ -401,20 +411,25 @@ enum status session_settle(struct session *s, struct err *err)
     session_stats_end_settle(s, st, err);
     txn_free(t);
     s->left_commit.txn = NULL;
-    if (st == ST_OK) {
-        s->last_commit = ts;
-        return ST_OK;
-    }
+    if (st != ST_OK)
+        return session_fail_left_commit(s, &s->left_commit, st, err);
+    s->last_commit = ts;
+    return ST_OK;
+}
+
+enum status session_fail_left_commit(struct session *s, const struct left_commit *c, enum status st,
+                                     struct err *err)
+{
     usage_add(&s->stats.usage, 0, 0, USAGE_COMMITS, -1); /* it is counted again, as a rollback */
     s->stats.in_txn = true;
     s->state_report.resend = true; /* the reply that assumed a commit is discarded */
-    s->deadline_mono_ns = s->left_commit.deadline_mono_ns;
+    s->deadline_mono_ns = c->deadline_mono_ns;
     st = session_check_timeout(s, st, err);
     session_name_conflict(s, err);
     session_statement_failed(s, st);
     session_drop_batch(s);
-    s->again_from = st == ST_ABORT ? s->left_commit.again_from : 0;
-    s->tries = s->left_commit.tries;
+    s->again_from = st == ST_ABORT ? c->again_from : 0;
+    s->tries = c->tries;
     return st;
 }
 
@@ -479,6 +494,7 @@ static void finish_builds(struct session *s)
 static enum status commit_txn(struct session *s, struct err *err)
 {
     tstamp ts = 0;
+    bool has_left = false;
     enum status st = ST_OK;
 
     close_runs(s);
@@ -491,11 +507,13 @@ static enum status commit_txn(struct session *s, struct err *err)
         st = row_versions_stamp(&s->pool.stamps, s->txn, s->catalog, err);
         row_versions_forget(&s->pool.stamps);
     }
+    if (st == ST_OK && s->txn != NULL)
+        st = overlap_commit(s, &has_left, err);
     if (st != ST_OK) {
         session_rollback_own(s);
         return st;
     }
-    if (leave_commit(s)) {
+    if (has_left || leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
         own_sequences_end_txn(&s->own_sequences, s->db->sequences);
@@ -531,6 +549,8 @@ enum status session_commit_own(struct session *s, struct err *err)
 {
     enum status st = session_fire_deferred(s, true, err); /* first, since they may notify */
 
+    if (st == ST_OK && session_txn_has_actions(s))
+        st = overlap_await(s, err);
     if (st != ST_OK) {
         session_rollback_own(s);
         return st;

@@ -604,8 +604,10 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     struct given_params outer = s->given;
     struct redo_mark redo;
     int64_t audited;
-    enum status st = session_authorize(s, p->stmt, err);
+    enum status st = overlap_await(s, err); /* a function may run it speculatively */
 
+    if (st == ST_OK)
+        st = session_authorize(s, p->stmt, err);
     if (st == ST_OK)
         st = restriction_check_statement(s, p->stmt, err);
     if (st == ST_OK && stmt_has(p->stmt, STMT_RUNS_ALONE))

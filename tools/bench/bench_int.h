@@ -70,6 +70,7 @@ struct bench {
     size_t n_where;
     char pool_where[BENCH_WHERE_MAX]; /* if set, clients share a pool with this URL instead */
     int64_t read_batch;               /* MRD_POOL_READ_BATCH of that pool; 0: its default */
+    int64_t write_batch;              /* likewise MRD_POOL_WRITE_BATCH */
     int64_t n_keys;
     int value_len; /* bytes */
     int64_t run_ns, warmup_ns;

@@ -363,6 +363,8 @@ bool kv_run(const struct bench *b, struct bench_run *run)
         (void)snprintf(run->first_error, sizeof run->first_error, "could not open the pool");
     if (cr.pool != NULL && b->read_batch != 0)
         (void)mrd_pool_set(cr.pool, MRD_POOL_READ_BATCH, b->read_batch); /* the flag is in range */
+    if (cr.pool != NULL && b->write_batch != 0)
+        (void)mrd_pool_set(cr.pool, MRD_POOL_WRITE_BATCH, b->write_batch); /* so is this one */
     ok = run->first_error[0] == '\0' && start_clients(&cr, clients, run->clients);
     if (ok)
         measure(&cr);

@@ -12,7 +12,8 @@ struct kv_flags {
     const char *where, *pids, *tsv, *ops, *keys, *clients;
     bool start, no_load, spread, pool;
     struct bench_nodes nodes;
-    int64_t n_nodes, n_keys, n_tablets, n_idle, read_batch, value_len, run_ns, warmup_ns;
+    int64_t n_nodes, n_keys, n_tablets, n_idle, read_batch, write_batch, value_len, run_ns,
+        warmup_ns;
 };
 
 /* The three lists that a bench goes through, one run for each combination. */
@@ -96,6 +97,8 @@ static bool make_plan(const struct kv_flags *f, struct plan *p)
         return bench_failed("specify either --start or --where URL");
     if (f->read_batch != 0 && !f->pool)
         return bench_failed("--read-batch needs --pool");
+    if (f->write_batch != 0 && !f->pool)
+        return bench_failed("--write-batch needs --pool");
     if (!plan_ops(p, f->ops))
         return bench_failed("--op must be a list of upsert, get and count, not \"%s\"", f->ops);
     if (!plan_keys(p, f->keys))
@@ -245,6 +248,8 @@ static bool parse_flags(struct kv_flags *f, int argc, char **argv, int *out_code
          FLAG_SWITCH, &f->pool, 0, 0},
         {"read-batch", "N", "With --pool: reads that may share one exchange (default 1).",
          FLAG_NUMBER, &f->read_batch, 1, 64},
+        {"write-batch", "N", "With --pool: writes that may share one exchange (default 1).",
+         FLAG_NUMBER, &f->write_batch, 1, 64},
         {0},
     };
 
@@ -275,6 +280,7 @@ int bench_kv(int argc, char **argv)
     b.n_tablets = f.n_tablets;
     b.n_idle = f.n_idle;
     b.read_batch = f.read_batch;
+    b.write_batch = f.write_batch;
     b.value_len = (int)f.value_len;
     b.run_ns = f.run_ns;
     b.warmup_ns = f.warmup_ns;

@@ -299,14 +299,15 @@ void mrd_pool_release(struct mrd_conn *c);
 enum mrd_pool_option {
     MRD_POOL_MAX_CONNECTIONS = 1, /* to each node; default 32, from 1 to 1024 */
     MRD_POOL_WAIT_MS = 2,         /* for a free connection; default 30,000 */
-    MRD_POOL_IDLE_MS = 3,   /* an unused connection is closed, but for one a node; default 60,000 */
-    MRD_POOL_READ_BATCH = 4 /* reads that may share one exchange; default 1, up to 64 */
+    MRD_POOL_IDLE_MS = 3, /* an unused connection is closed, but for one a node; default 60,000 */
+    MRD_POOL_READ_BATCH = 4, /* reads that may share one exchange; default 1, up to 64 */
+    MRD_POOL_WRITE_BATCH = 5 /* likewise for writes to one tablet */
 };
 enum mrd_pool_statistic {
     MRD_POOL_NODES = 1,       /* that it can reach now */
     MRD_POOL_CONNECTIONS = 2, /* that are open now, or being opened */
     MRD_POOL_HINTS = 3,       /* received: each tells of a statement that ran at the wrong node */
-    MRD_POOL_BATCHED = 4      /* reads that have joined the batch of another */
+    MRD_POOL_BATCHED = 4      /* statements that have joined the batch of another */
 };
 /* As mrd_cache_set() and mrd_cache_stat(). */
 enum mrd_status mrd_pool_set(struct mrd_pool *pool, enum mrd_pool_option option, int64_t value);

@@ -9,7 +9,7 @@ enum {
     CONNECTIONS_MAX = 1024,
     WAIT_DEFAULT_MS = 30000,
     IDLE_DEFAULT_MS = 60000,
-    READ_BATCH_MAX = 64,
+    BATCH_MAX = 64,
     RESENDS_MAX = 3 /* of a statement that was not begun */
 };
 
@@ -124,8 +124,9 @@ enum mrd_status mrd_pool_set(struct mrd_pool *pool, enum mrd_pool_option option,
                      : option == MRD_POOL_IDLE_MS ? &pool->idle_ms
                                                   : NULL;
 
-    if (option == MRD_POOL_READ_BATCH && value >= 1 && value <= READ_BATCH_MAX) {
-        pool->read_batch = value;
+    if ((option == MRD_POOL_READ_BATCH || option == MRD_POOL_WRITE_BATCH) && value >= 1 &&
+        value <= BATCH_MAX) {
+        *(option == MRD_POOL_READ_BATCH ? &pool->read_batch : &pool->write_batch) = value;
         return MRD_OK;
     }
     if (field == NULL || value < (is_count ? 1 : 0) ||
@@ -221,16 +222,16 @@ enum mrd_status mrd_pool_prepare(struct mrd_pool *pool, const char *sql, struct 
     return st;
 }
 
-uint32_t pool_stmt_leader(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n)
+struct key_route pool_stmt_route(struct mrd_pool_stmt *s, const struct mrd_value *values, size_t n)
 {
-    uint32_t leader;
+    struct key_route route;
 
     pthread_mutex_lock(&s->mu);
-    leader = route_map_find(&s->routes, values, n);
-    if (leader == 0)
-        leader = route_map_find(&s->former_routes, values, n);
+    route = route_map_find(&s->routes, values, n);
+    if (route.leader == 0)
+        route = route_map_find(&s->former_routes, values, n);
     pthread_mutex_unlock(&s->mu);
-    return leader;
+    return route;
 }
 
 void pool_learn(struct mrd_pool *pool, const char *text)
@@ -266,7 +267,7 @@ enum mrd_status mrd_pool_acquire(struct mrd_pool *pool, struct mrd_pool_stmt *ro
     struct pool_conn *pc;
     struct mrd_error why;
     enum mrd_status st =
-        pool_take(pool, route != NULL ? pool_stmt_leader(route, values, n) : 0, &pc, &why);
+        pool_take(pool, route != NULL ? pool_stmt_route(route, values, n).leader : 0, &pc, &why);
 
     if (st == MRD_OK)
         *out = pc->conn;

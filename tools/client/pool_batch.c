@@ -3,7 +3,8 @@
  *
  * With MRD_POOL_READ_BATCH, reads that find a batch under way to their node form the next one. The
  * thread of its first read sends them all as one pipeline, and hands the results to the others. So
- * client and server make one exchange for the whole batch.
+ * client and server make one exchange for the whole batch. MRD_POOL_WRITE_BATCH does the same for
+ * writes, but by tablet, because only commits in one tablet share a round of replication.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -54,6 +55,17 @@ static void send_calls(struct pool_conn *pc, struct pool_call *first)
         cork(pc->conn, 0);
 }
 
+static void note_kind(struct mrd_pool_stmt *s, const char *command)
+{
+    static const char *const writes[] = {"INSERT", "UPDATE", "DELETE", "MERGE"};
+
+    if (strncmp(command, "SELECT", 6) == 0)
+        s->is_read = true;
+    for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++)
+        if (strncmp(command, writes[i], strlen(writes[i])) == 0)
+            s->is_write = true;
+}
+
 static void receive_call(struct pool_conn *pc, struct pool_call *call)
 {
     struct mrd_conn *c = pc->conn;
@@ -63,8 +75,8 @@ static void receive_call(struct pool_conn *pc, struct pool_call *call)
     do
         st = mrd_receive(c, -1, &rows);
     while (st == MRD_DONE); /* a signal has ended the wait */
-    if (st == MRD_OK && !call->stmt->is_read && strncmp(mrd_command(rows), "SELECT", 6) == 0)
-        call->stmt->is_read = true;
+    if (st == MRD_OK && !call->stmt->is_read && !call->stmt->is_write)
+        note_kind(call->stmt, mrd_command(rows));
     call->st = pool_conn_finish(pc, st, rows, call->out);
     if (call->st == MRD_OK)
         return;
@@ -156,7 +168,8 @@ static bool await_turn(struct pool_batches *b, struct pool_call *first)
     return was_waiting;
 }
 
-static void run_in_batch(struct pool_batches *b, uint32_t leader, struct pool_call *call)
+static void run_in_batch(struct pool_batches *b, int64_t n_max, uint32_t leader,
+                         struct pool_call *call)
 {
     struct mrd_pool *pool = call->stmt->pool;
     struct pool_call *started = NULL;
@@ -169,7 +182,7 @@ static void run_in_batch(struct pool_batches *b, uint32_t leader, struct pool_ca
     call->is_waiting = true;
     *(is_first ? &b->first : &b->last->next) = call;
     b->last = call;
-    if (++b->n_waiting >= pool->read_batch || b->n_running == 0)
+    if (++b->n_waiting >= n_max || b->n_running == 0)
         started = start_batch_locked(b);
     pthread_mutex_unlock(&pool->mu);
     wake_batch(started);
@@ -185,12 +198,18 @@ enum mrd_status pool_run_once(struct mrd_pool_stmt *s, const struct mrd_value *v
                               struct mrd_rows **out, bool *out_may_resend, struct mrd_error *err)
 {
     struct pool_call call = {.stmt = s, .values = values, .n_values = n, .out = out, .err = err};
-    uint32_t leader = pool_stmt_leader(s, values, n);
+    struct mrd_pool *pool = s->pool;
+    const struct key_route route = pool_stmt_route(s, values, n);
+    const int64_t n_max = s->is_read ? pool->read_batch : s->is_write ? pool->write_batch : 1;
 
-    if (s->pool->read_batch > 1 && s->is_read && (leader != 0 || s->pool->n_nodes == 1))
-        run_in_batch(&pool_choose(s->pool, leader)->batches, leader, &call);
-    else
-        run_calls(s->pool, leader, &call);
+    if (n_max > 1 && (route.leader != 0 || pool->n_nodes == 1)) {
+        struct pool_node *node = pool_choose(pool, route.leader);
+
+        run_in_batch(s->is_read ? &node->reads : &node->writes[route.range % POOL_WRITE_LANES],
+                     n_max, route.leader, &call);
+    } else {
+        run_calls(pool, route.leader, &call);
+    }
     *out_may_resend = call.may_resend;
     return call.st;
 }

@@ -13,7 +13,9 @@
 
 enum { POOL_NODES_MAX = 256 }; /* as many as a cluster can have; further hosts are ignored */
 
-/* The batches of reads for one node: those under way, and the calls of the next. */
+enum { POOL_WRITE_LANES = 61 }; /* of a node; tablets that share one only batch less well */
+
+/* The batches of one node's reads, or of one tablet's writes: those under way, and the calls of the next. */
 struct pool_batches {
     int64_t n_running, n_waiting;
     struct pool_call *first, *last;
@@ -31,7 +33,7 @@ struct pool_node {
     int64_t n_conns;             /* idle, in use, or being opened */
     struct pool_conn *idle;      /* owned; the one that was used last is first */
     struct pool_waiter *waiters; /* the oldest is first */
-    struct pool_batches batches;
+    struct pool_batches reads, writes[POOL_WRITE_LANES];
 };
 
 struct mrd_pool {
@@ -40,7 +42,7 @@ struct mrd_pool {
     struct pool_node *nodes; /* owned */
     size_t n_nodes;
     pthread_t thread;
-    _Atomic int64_t n_hints, n_batched, read_batch;
+    _Atomic int64_t n_hints, n_batched, read_batch, write_batch;
 
     pthread_mutex_t mu;  /* guards what follows */
     pthread_cond_t wake; /* of the thread */
@@ -53,10 +55,11 @@ struct mrd_pool {
 
 struct mrd_pool_stmt {
     struct mrd_pool *pool;
-    char *sql;           /* owned */
-    size_t index;        /* in the pool */
-    atomic_bool is_read; /* it has run as a SELECT */
-    pthread_mutex_t mu;  /* guards the routes */
+    char *sql;            /* owned */
+    size_t index;         /* in the pool */
+    atomic_bool is_read;  /* it has run as a SELECT */
+    atomic_bool is_write; /* it has run as INSERT, UPDATE, DELETE or MERGE */
+    pthread_mutex_t mu;   /* guards the routes */
     struct route_map routes;
     /* Those of another shape: nodes can have different plans until their statistics agree. */
     struct route_map former_routes;
@@ -87,8 +90,8 @@ enum pool_verdict {
 };
 
 /* pool.c */
-MRD_HIDDEN uint32_t pool_stmt_leader(struct mrd_pool_stmt *s, const struct mrd_value *values,
-                                     size_t n);
+MRD_HIDDEN struct key_route pool_stmt_route(struct mrd_pool_stmt *s, const struct mrd_value *values,
+                                            size_t n);
 MRD_HIDDEN void pool_learn(struct mrd_pool *pool, const char *hint);
 /* Fills *err, which may be NULL, and returns st. */
 MRD_HIDDEN enum mrd_status pool_fail(struct mrd_error *err, enum mrd_status st,

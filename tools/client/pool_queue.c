@@ -182,7 +182,7 @@ enum mrd_status mrd_queue_send(struct mrd_queue *q, struct mrd_pool_stmt *s,
         return pool_fail(err, MRD_MISUSE, "the statement belongs to another pool");
     if (q->n_pending == MRD_PENDING_MAX)
         return pool_fail(err, MRD_RETRY, "too many results are pending");
-    l = choose_link(q, pool_stmt_leader(s, values, n));
+    l = choose_link(q, pool_stmt_route(s, values, n).leader);
     if (l == NULL)
         return pool_fail(err, MRD_RETRY, "no connection is open at present");
     st = pool_conn_send(l->pc, s, values, n, tag);

@@ -241,7 +241,17 @@ static bool put_body(struct route_bytes *key, char kind, const struct mrd_value 
     return put_text(key, kind, digits);
 }
 
-uint32_t route_map_find(const struct route_map *map, const struct mrd_value *values, size_t n)
+static struct key_route route_of(const struct route_step *step)
+{
+    uint32_t hash = 0;
+
+    for (size_t i = 0; i < step->len; i++)
+        hash = hash * 257 + step->key[i];
+    return (struct key_route){step->node, hash};
+}
+
+struct key_route route_map_find(const struct route_map *map, const struct mrd_value *values,
+                                size_t n)
 {
     struct route_bytes key;
     size_t i;
@@ -253,10 +263,10 @@ uint32_t route_map_find(const struct route_map *map, const struct mrd_value *val
         put_byte(&key, ROUTE_VALUE_TAG);
         body = key.len;
         if (param >= n || !put_body(&key, map->shape.parts[i].kind, &values[param]))
-            return 0;
+            return (struct key_route){0};
         for (; map->shape.parts[i].descending && body < key.len; body++)
             key.bytes[body] ^= 0xff;
     }
     i = count_through(map, &key);
-    return i > 0 ? map->steps[i - 1]->node : 0;
+    return i > 0 ? route_of(map->steps[i - 1]) : (struct key_route){0};
 }

@@ -45,9 +45,13 @@ MRD_HIDDEN bool route_hint_parse(const char *text, struct route_hint *out);
 MRD_HIDDEN bool route_map_fits(const struct route_map *map, const struct route_hint *hint);
 /* The hint replaces what was known of its range. If memory is short, less is known afterwards. */
 MRD_HIDDEN void route_map_learn(struct route_map *map, const struct route_hint *hint);
-/* Returns the id of the node that leads the key of these values, or 0 if it is not known. */
-MRD_HIDDEN uint32_t route_map_find(const struct route_map *map, const struct mrd_value *values,
-                                   size_t n);
+struct key_route {
+    uint32_t leader; /* the node's id; 0: not known */
+    uint32_t range;  /* a hash of where the key's range begins */
+};
+/* Returns the route of the key of these values. */
+MRD_HIDDEN struct key_route route_map_find(const struct route_map *map,
+                                           const struct mrd_value *values, size_t n);
 MRD_HIDDEN void route_map_fini(struct route_map *map);
 
 #endif

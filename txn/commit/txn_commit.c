@@ -8,6 +8,7 @@
 #include "txn/changes/steps.h"
 #include "txn/commit/commit_hook.h"
 #include "txn/commit/commit_many.h"
+#include "txn/commit/commit_order.h"
 #include "txn/commit/commit_retry.h"
 #include "txn/commit/txn_name.h"
 #include "txn/gateway/held_rows.h"
@@ -19,6 +20,7 @@
 #include "txn/gateway/row_locks.h"
 #include "txn/gateway/row_moves.h"
 #include "txn/gateway/staging.h"
+#include "txn/rpc/op_reply.h"
 #include "txn/rpc/op_time.h"
 #include "txn/space_int.h"
 
@@ -300,21 +302,89 @@ void txn_commit(struct txn *t, struct txn_done done)
     op_start(&t->op);
 }
 
+void txn_follow(struct txn *t, struct commit_position earlier)
+{
+    ASSERT(t->state == TXN_OPEN);
+    ASSERT(t->mode == TXN_READ_WRITE);
+    t->after = earlier;
+    if (t->read_ts < earlier.ts)
+        t->read_ts = earlier.ts;
+}
+
+void txn_stop_following(struct txn *t)
+{
+    t->after.term = 0;
+}
+
+struct commit_position txn_commit_position(const struct txn *t)
+{
+    ASSERT(t->state == TXN_COMMITTING);
+    return t->op.rq.commit.proposed;
+}
+
+void txn_commit_abandon(struct txn *t)
+{
+    struct op_reply *r = t->op.reply;
+
+    if (t->state != TXN_COMMITTING)
+        return;
+    ASSERT(t->op.n_calls == 0);
+    if (r != NULL) {
+        ASSERT(!atomic_load(&r->finished) || r->st != ST_OK || MUTATED(overlap_across_tablets));
+        op_reply_drop(r);
+        t->op.reply = NULL;
+    }
+    (void)conclude(t, ST_ABORT); /* it returns that status */
+}
+
+static bool can_follow(struct txn *t)
+{
+    bool several;
+
+    return t->after.term == 0 || MUTATED(overlap_across_tablets) ||
+           (only_group(t, &several) == t->after.group && !several);
+}
+
+/* T50: only this node's leader can check the order, so the request must go to no other. Whatever
+ * happens after this call is an ordinary commit again. */
+static bool leave_in_order(struct txn *t)
+{
+    struct op *op = &t->op;
+    bool has_left;
+
+    op->rq.commit.after = t->after;
+    op->node = t->s->o.node;
+    op->once = true;
+    has_left = op_leave(op);
+    op->rq.commit.after = (struct commit_position){0};
+    op->node = 0;
+    op->once = false;
+    ASSERT(op->n_calls == 0);
+    if (has_left)
+        txn_stop_following(t);
+    else if (op->phase == OP_OVER && op->st == ST_RETRY) /* it has not looked for another leader */
+        op->st = err_set(&op->err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                         "could not serialize access: the leader changed during a pipeline");
+    return has_left;
+}
+
 bool txn_commit_leave(struct txn *t, struct txn_told told)
 {
     bool several, has_left;
 
+    if (t->state != TXN_OPEN)
+        return false;
     t->n_retries_left = COMMIT_RETRIES_MAX; /* txn_commit_wait follows */
     /* What was only read must have passed before anybody hears of it: that takes a thread. And the writes stay in memory until
      * txn_commit_wait, which may be long. */
     if (t->local != NULL || t->privates != NULL || t->moves != NULL || t->late != NULL ||
         writes_nothing(t) || t->writes.bytes > LEAVE_BYTES || txn_is_large(t) ||
-        (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) ||
+        (rests_on_reads(t) && !tt_after(t->s->o.tt, t->seen.newest)) || !can_follow(t) ||
         prepare(t, &several, NULL) != ST_OK || several)
         return false;
     t->state = TXN_COMMITTING;
     t->op.told = proof_told(t, told);
-    has_left = op_leave(&t->op);
+    has_left = t->after.term != 0 ? leave_in_order(t) : op_leave(&t->op);
     if (t->waits != NULL)
         probe_waits(t, NULL);
     if (!has_left)
@@ -556,6 +626,7 @@ enum status txn_commit_wait(struct txn *t, tstamp *out_ts, struct err *err)
     tstamp ts = 0;
     enum status st = ST_OK;
 
+    ASSERT(t->after.term == 0); /* T50 */
     if (is_empty(t)) {
         TRY(txn_usable(t, err));
         t->state = TXN_ENDED;

@@ -104,6 +104,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->large = NULL;
     t->name_guarded = t->reads_as_stored = t->is_draft = false;
     t->commit_before = TSTAMP_MAX;
+    t->after = (struct commit_position){0};
     txn_tables_init(&t->tables);
     metric_add(s->m_begun, 1);
     *out = t;

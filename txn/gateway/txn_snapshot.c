@@ -19,6 +19,7 @@ static enum status take_moment(struct txn *t, struct err *err)
     enum status st;
 
     TRY(space_now(t->s, &now, err));
+    now = now > t->after.ts ? now : t->after.ts; /* T50 */
     if (t->lease.until != TSTAMP_MAX &&
         (now < t->lease.from || now >= t->lease.until || !gate_take(&t->s->gate, &t->lease, now)))
         return err_set(

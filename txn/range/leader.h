@@ -21,6 +21,7 @@
 #include "storage/group/group.h"
 #include "storage/mvcc/mvcc.h"
 #include "timesvc/tt.h"
+#include "txn/commit/commit_order.h"
 #include "txn/commit/proof.h"
 #include "txn/core/load.h"
 #include "txn/core/lock.h"
@@ -307,6 +308,8 @@ struct leader_commit {
     struct record_ahead
         ahead;       /* what leader_intents has taken of it here; the leader fills in the id */
     size_t n_locked; /* the leader's; begin with 0 */
+    /* Not sent. The commit is refused unless it can follow `after` in the log (T50). */
+    struct commit_position after, proposed;
     /* Runs once, if and only if the call returned ST_OK without parking; on any thread, also before it returns. */
     void (*done)(void *arg, enum status st, tstamp s, const struct err *err);
     /* Of leader_prepare: runs in place of done(ST_OK). */

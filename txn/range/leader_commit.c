@@ -531,6 +531,18 @@ static tstamp until_of(const struct leader *l, const struct leader_ref *ref,
                : until;
 }
 
+/* T50: only a prefix of a term's records is chosen, so the commit cannot outlive the earlier one. */
+static enum status check_order_locked(const struct leader *l, struct commit_position after,
+                                      struct err *err)
+{
+    if (after.term == 0 || MUTATED(overlap_across_tablets) ||
+        (after.group == group_number(l->o.group) && after.term == atomic_load(&l->term) &&
+         l->lost == 0))
+        return ST_OK;
+    return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE,
+                   "could not serialize access: the leader of the preceding commit has changed");
+}
+
 static enum status propose_locked(struct leader *l, struct leader_ref *ref, struct leader_commit *c,
                                   struct lcommit *lc, tstamp at_least, struct leader_wait *w,
                                   struct err *err)
@@ -552,6 +564,8 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
         goto out;
     }
     st = still_open_locked(l, c, err);
+    if (st == ST_OK)
+        st = check_order_locked(l, c->after, err);
     if (st != ST_OK && c->blind) /* nobody would give up locks that a repeated message has taken */
         leader_drop_locked(l, x);
     TRY(st);
@@ -566,6 +580,8 @@ static enum status propose_locked(struct leader *l, struct leader_ref *ref, stru
         goto out;
     TRY(lcommit_propose_locked(l, lc, &rec, at_least, err));
     metric_add(l->m_commits, 1);
+    c->proposed = (struct commit_position){group_number(l->o.group), lc->cmd.term, rec.ts};
+    ASSERT(c->after.group != c->proposed.group || c->after.ts < rec.ts); /* T4 */
     if (!c->schema && c->ahead.count == 0 && lc->cmd.body.len <= HANDED_BYTES_MAX) {
         leader_drop_locked(l, x); /* T11 */
         goto out;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "txn/cache/cache_gateway.h"
+#include "txn/commit/commit_order.h"
 #include "txn/gateway/amend.h"
 #include "txn/gateway/isolation.h"
 #include "txn/gateway/key_fence.h"
@@ -122,4 +123,25 @@ void txn_widen_reads(struct txn *t)
 enum status txn_lock_from_caches(struct txn *t, struct bytes key, struct err *err)
 {
     return ST_OK;
+}
+
+/* The sinks of these tests let no commits overlap. */
+struct commit_position txn_commit_position(const struct txn *t)
+{
+    abort();
+}
+
+void txn_follow(struct txn *t, struct commit_position earlier)
+{
+    abort();
+}
+
+void txn_stop_following(struct txn *t)
+{
+    abort();
+}
+
+void txn_commit_abandon(struct txn *t)
+{
+    abort();
 }

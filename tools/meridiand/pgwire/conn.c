@@ -17,6 +17,7 @@
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
 #include "tools/meridiand/pgwire/listen.h"
+#include "tools/meridiand/pgwire/pipeline.h"
 #include "tools/meridiand/pgwire/result_row.h"
 #include "tools/meridiand/pgwire/transcode.h"
 
@@ -125,6 +126,10 @@ bool conn_flush(struct conn *c)
     c->complete_end = 0;
     c->error_waits = false;
     c->seen = true;
+    if (pipeline_is_busy(c) && !c->f->opts.backend->await_overlapping(c->s)) {
+        buf_reset(&c->w.out); /* F10: the batch will run again */
+        return true;
+    }
     return wire_flush(&c->w);
 }
 
@@ -300,7 +305,7 @@ bool conn_ready(struct conn *c)
         return false;
     encode_ready(&c->w, state);
     atomic_store_explicit(&c->at_rest, state == SESSION_IDLE, memory_order_relaxed);
-    return reply_hand_over(c) || conn_turn(c);
+    return pipeline_takes_reply(c) ? pipeline_end_batch(c) : reply_hand_over(c) || conn_turn(c);
 }
 
 /* The sink: results of the session, on this thread, into the write buffer. */
@@ -366,6 +371,7 @@ struct sql_sink conn_sink(struct conn *c)
                              .flush = sink_flush,
                              .parameter = sink_parameter,
                              .leave = reply_may_leave,
+                             .overlap = pipeline_may_overlap,
                              .copy = &conn_copy,
                              .copy_both = &conn_copy_both};
 }
@@ -543,6 +549,7 @@ static bool conn_serve(struct conn *c)
         next_turn(c);
         arena_trim(&c->msg_mem);
     }
+    pipeline_close(c);
     reply_end(c);
     if (!is_message(r))
         (void)read_failed(c, r); /* false: it is over either way */

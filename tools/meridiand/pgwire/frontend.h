@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/status.h"
+#include "sql/session/overlap.h"
 #include "sql/session/session.h"
 
 struct frontend;
@@ -54,6 +55,9 @@ struct frontend_backend {
     enum status (*sync)(struct session *s, struct err *err);
     bool (*leaves)(const struct session *s);
     enum status (*settle)(struct session *s, struct err *err);
+    size_t (*n_overlapping)(const struct session *s); /* this and the next two may all be NULL */
+    bool (*await_overlapping)(struct session *s);
+    enum status (*settle_oldest)(struct session *s, bool *out_repeats, struct err *err);
     bool (*again)(struct session *s);
     void (*failed)(struct session *s);
     enum status (*close_statement)(struct session *s, const char *name, struct err *err);

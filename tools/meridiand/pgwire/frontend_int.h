@@ -70,11 +70,12 @@ struct conn {
     size_t complete_at, complete_end;  /* a CommandComplete that still is the last thing in w.out */
     bool rests; /* what is in w.out from rests_at on rests on a commit that may be on its way */
     size_t rests_at;
-    bool handed_over;      /* the reply is whole: reply_settle comes next */
-    _Atomic int reply;     /* enum reply_state */
-    int wake_fd;           /* calls the thread back to its reply; -1: none was left so far */
-    bool called;           /* it has been; good once the commit is settled */
-    struct outbox *outbox; /* a reference; NULL until the session asks for one */
+    bool handed_over;          /* the reply is whole: reply_settle comes next */
+    _Atomic int reply;         /* enum reply_state */
+    int wake_fd;               /* calls the thread back to its reply; -1: none was left so far */
+    bool called;               /* it has been; good once the commit is settled */
+    struct pipeline *pipeline; /* owned; NULL until commits first overlap */
+    struct outbox *outbox;     /* a reference; NULL until the session asks for one */
 };
 
 struct parking {

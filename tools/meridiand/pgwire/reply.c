@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
+#include "tools/meridiand/pgwire/pipeline.h"
 
 /* Then the thread waits for the commit itself, which knows how long that may take. */
 enum { REPLY_LOOK_MS = 1000 };
@@ -35,7 +36,7 @@ bool reply_may_leave(void *arg, struct txn_told *out)
     struct conn *c = arg;
 
     /* Only what the client has seen nothing of can be run again. */
-    if (c->seen || !c->w.held)
+    if (c->seen || !c->w.held || pipeline_is_busy(c))
         return false;
     if (c->outbox != NULL) /* its messages follow the commit, and precede ReadyForQuery */
         return false;

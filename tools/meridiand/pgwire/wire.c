@@ -242,8 +242,7 @@ enum wire_result wire_drop(struct wire *w)
     return r;
 }
 
-/* Takes what the socket has by now, without waiting, and without moving what is there. */
-static bool fill_at_once(struct wire *w)
+bool wire_receive_now(struct wire *w)
 {
     ssize_t n = 0;
 
@@ -255,18 +254,29 @@ static bool fill_at_once(struct wire *w)
     return true;
 }
 
+bool wire_message_at(const struct wire *w, size_t *io_at, struct wire_msg *out)
+{
+    const size_t at = *io_at, len = at + 5 <= w->in_end ? get_be32(w->in + at + 1) : 0;
+
+    if (len < 4 || len >= w->in_end - at)
+        return false;
+    *out = (struct wire_msg){w->in[at], bytes_of(w->in + at + 5, len - 4)};
+    *io_at += len + 1;
+    return true;
+}
+
 const char *wire_next_statement(const struct wire *w)
 {
-    struct wire_rd bind = {.bad = true};
+    struct wire_rd bind;
+    size_t at = w->in_at;
+    struct wire_msg msg;
     const char *name;
 
-    for (size_t at = w->in_at, len; at + 5 <= w->in_end; at += len + 1) {
-        len = get_be32(w->in + at + 1);
-        if (len < 4 || len >= w->in_end - at || (at == w->in_at && w->in[at] != 'B'))
-            return NULL;
-        if (at == w->in_at)
-            bind = wire_rd_of(bytes_of(w->in + at + 5, len - 4));
-        if (w->in[at] == 'S') {
+    if (!wire_message_at(w, &at, &msg) || msg.type != 'B')
+        return NULL;
+    bind = wire_rd_of(msg.body);
+    while (wire_message_at(w, &at, &msg)) {
+        if (msg.type == 'S') {
             (void)wire_get_str(&bind); /* the portal */
             name = wire_get_str(&bind);
             return bind.bad ? NULL : name;
@@ -279,7 +289,7 @@ uint8_t wire_peek(struct wire *w, size_t *io_at)
 {
     size_t at = w->in_at + *io_at;
 
-    if (at + 5 > w->in_end && !(fill_at_once(w) && at + 5 <= w->in_end))
+    if (at + 5 > w->in_end && !(wire_receive_now(w) && at + 5 <= w->in_end))
         return 0;
     *io_at += (size_t)get_be32(w->in + at + 1) + 1;
     return w->in[at];
@@ -313,19 +323,26 @@ static void clear(struct buf *b)
         buf_reset(b);
 }
 
+static void seal(struct wire *w, struct bytes messages)
+{
+    if (w->tls == NULL)
+        buf_put(&w->sealed, messages.ptr, messages.len);
+    else
+        w->broken |= !tls_seal(w->tls, messages, &w->sealed);
+}
+
 /* What has gathered, as it leaves. */
 static struct buf *outgoing(struct wire *w)
 {
-    if (w->tls == NULL)
+    if (w->tls == NULL && w->sealed.len == 0)
         return &w->out;
-    w->broken |= !tls_seal(w->tls, buf_bytes(&w->out), &w->sealed);
+    seal(w, buf_bytes(&w->out));
     clear(&w->out);
     return &w->sealed;
 }
 
-bool wire_send_now(struct wire *w)
+static bool send_now(struct wire *w, struct buf *b)
 {
-    struct buf *b = outgoing(w);
     ssize_t n = send(w->fd, b->ptr, b->len, MSG_NOSIGNAL | MSG_DONTWAIT);
 
     if (n <= 0)
@@ -335,6 +352,17 @@ bool wire_send_now(struct wire *w)
     if (b->len != 0)
         memmove(b->ptr, b->ptr + n, b->len);
     return b->len == 0;
+}
+
+bool wire_send_now(struct wire *w)
+{
+    return send_now(w, outgoing(w));
+}
+
+void wire_send_ahead(struct wire *w, struct bytes messages)
+{
+    seal(w, messages);
+    (void)send_now(w, &w->sealed); /* the rest stays for wire_flush */
 }
 
 /* Waits a while for a peer that reads slowly. False: it has had its time. */

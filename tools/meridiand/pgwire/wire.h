@@ -37,7 +37,7 @@ struct wire {
     struct buf out;
     struct memory_charge in_charge, out_charge; /* for buffers that have grown large */
     struct tls *tls;                            /* NULL: messages travel as they are */
-    struct buf sealed;        /* what TLS has made of messages, and the socket has not taken yet */
+    struct buf sealed;        /* bytes that precede `out`, and that the socket has not taken yet */
     uint32_t message_max;     /* a longer one is not taken */
     int64_t deadline_mono_ns; /* of reading, 0 none: a client that drips bytes ends too */
     /* What the expiry of the socket's receive timeout means. */
@@ -84,6 +84,10 @@ void wire_hold(struct wire *w);
 /* Back to where wire_hold() was called. False: it was too much to keep. */
 bool wire_rewind(struct wire *w);
 bool wire_has_message(const struct wire *w); /* the next wire_read() will not wait */
+/* Takes what the socket has by now, without waiting, and without moving what is there. */
+bool wire_receive_now(struct wire *w);
+/* Gives the message at an offset of `in`, and moves the offset behind it. False: it is incomplete. */
+bool wire_message_at(const struct wire *w, size_t *io_at, struct wire_msg *out);
 /* Returns the name of the statement that the next message binds, if that and all up to a Sync have
  * come. Otherwise NULL. It is good until the next read. */
 const char *wire_next_statement(const struct wire *w);
@@ -101,6 +105,8 @@ void wire_charge_output(struct wire *w);
 /* Sends without waiting, from any thread that the wire is lent to. False: the peer does not take it all now, or is gone; the rest
  * stays for wire_flush. */
 bool wire_send_now(struct wire *w);
+/* Does the same with messages that precede those in `out`, which it does not touch. */
+void wire_send_ahead(struct wire *w, struct bytes messages);
 
 /* A message: begin, put, end. Begin returns the handle that end wants. */
 static inline void wire_set_u32(struct buf *out, size_t at, uint32_t v)
