@@ -15,7 +15,7 @@ enum { POOL_NODES_MAX = 256 }; /* as many as a cluster can have; further hosts a
 
 enum { POOL_WRITE_LANES = 61 }; /* of a node; tablets that share one only batch less well */
 
-/* The batches of one node's reads, or of one tablet's writes: those under way, and the calls of the next. */
+/* The batches of a node's reads or a tablet's writes: those under way, and the next one's calls. */
 struct pool_batches {
     int64_t n_running, n_waiting;
     struct pool_call *first, *last;

@@ -83,7 +83,6 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->narrow = t->refers_early = t->in_circle = false;
     t->schema = t->frees = t->background = t->has_slack = t->named = t->lost_locks = false;
     t->renew = t->amend = NULL;
-    t->n_retries_left = 0;
     t->pass.until = 0;
     t->over = t->wound = NULL;
     t->waits = NULL;
@@ -92,7 +91,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t->seen = (struct mvcc_read){0};
     t->answered = 0;
     t->has_writes = t->has_deleted = false;
-    t->n_savepoints = t->n_refusals = 0;
+    t->n_savepoints = t->n_refusals = t->n_retries_left = 0;
     t->has_large_values = false;
     t->n_ahead = 0;
     t->view = t->local_view = 0;

@@ -81,6 +81,16 @@ static bool is_repeatable(const struct wire *w, size_t *io_at)
     return false;
 }
 
+/* This costs a client that does not pipeline no system call. */
+static bool starts_pipeline(const struct wire *w)
+{
+    size_t at = w->hold_at;
+
+    if (!is_repeatable(w, &at))
+        return false;
+    return is_repeatable(w, &at);
+}
+
 bool pipeline_is_busy(const struct conn *c)
 {
     return c->pipeline != NULL && c->pipeline->n > 0;
@@ -89,11 +99,10 @@ bool pipeline_is_busy(const struct conn *c)
 bool pipeline_may_overlap(void *arg, struct txn_told *out)
 {
     struct conn *c = arg;
-    size_t at = c->w.hold_at;
 
     if (c->seen || !c->w.held || c->outbox != NULL || c->f->opts.backend->settle_oldest == NULL)
         return false;
-    if (!pipeline_is_busy(c) && !(is_repeatable(&c->w, &at) && is_repeatable(&c->w, &at)))
+    if (!pipeline_is_busy(c) && !starts_pipeline(&c->w))
         return false;
     if (c->pipeline == NULL) {
         c->pipeline = xcalloc(1, sizeof *c->pipeline);
