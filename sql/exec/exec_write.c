@@ -204,15 +204,11 @@ static enum status find_duplicate(const struct write_env *w, const struct datum 
     return st != ST_OK ? st : look_in(&own, row, UINT64_MAX, false, out, err);
 }
 
-enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,
-                                bool lock, struct write_conflict *out, struct err *err)
+static enum status look_in_order(struct write_env *w, const struct datum *row, uint64_t first,
+                                 bool lock, struct write_conflict *out, struct err *err)
 {
     enum status st = ST_OK;
 
-    *out = (struct write_conflict){0};
-    if (w->conflict == CONFLICT_NONE && w->table->n_indexes > 1 && first == 0 && !lock &&
-        (w->known == NULL || w->known->n == 0))
-        return find_duplicate(w, row, out, err);
     if (w->conflict == CONFLICT_NOTHING)
         st = look_in_exclusions(w, row, first, out, err);
     if (st == ST_OK && out->index == NULL && first != 0)
@@ -220,6 +216,33 @@ enum status write_find_conflict(struct write_env *w, const struct datum *row, ui
     if (st == ST_OK && out->index == NULL)
         st = look_in(w, row, ~first, lock && first == 0, out, err);
     return st;
+}
+
+/* T37: a row that is skipped does not keep the keys that were found free before its conflict. */
+static enum status look_or_unlock(struct write_env *w, const struct datum *row,
+                                  struct write_conflict *out, struct err *err)
+{
+    const size_t savepoint = txn_savepoint(w->txn);
+    const enum status st = look_in_order(w, row, 0, false, out, err);
+
+    if (st == ST_OK && out->index != NULL && !out->index->primary)
+        (void)txn_unlock_since(w->txn, savepoint); /* a lock that stays does no harm */
+    txn_release(w->txn, savepoint);
+    return st;
+}
+
+enum status write_find_conflict(struct write_env *w, const struct datum *row, uint64_t first,
+                                bool lock, struct write_conflict *out, struct err *err)
+{
+    const bool is_alone =
+        w->table->n_indexes > 1 && first == 0 && !lock && (w->known == NULL || w->known->n == 0);
+
+    *out = (struct write_conflict){0};
+    if (is_alone && w->conflict == CONFLICT_NONE)
+        return find_duplicate(w, row, out, err);
+    if (is_alone && w->conflict == CONFLICT_NOTHING && txn_can_await(w->txn))
+        return look_or_unlock(w, row, out, err);
+    return look_in_order(w, row, first, lock, out, err);
 }
 
 /* CS1: change streams read the primary rows of tables with changes on. */
