@@ -135,8 +135,7 @@ static bool parse_flags(struct metadata_bench *b, struct metadata_flags *f, int 
         {"files", "N", "Files in each namespace (default 200).", FLAG_NUMBER, &b->n_files,
          METADATA_DIRECTORIES, FILES_MAX},
         {"tablets", "N",
-         "Ranges of namespaces, each with a tablet of rows and one of index entries; 1 splits "
-         "nothing (default 9).",
+         "Ranges of namespaces, each in a tablet; 1 splits nothing (default 9).",
          FLAG_NUMBER, &b->n_tablets, 1, BENCH_TABLETS_MAX},
         {"users", "NAME", "How namespaces are chosen: zipfian or uniform (default zipfian).",
          FLAG_TEXT, &f->users, 0, 0},

@@ -435,8 +435,10 @@ static void indexes_of_interleaved_tables_go_with_the_outermost_one(void **state
     expect(t, "ALTER TABLE t RESET PLACEMENT; DROP INDEX i", "ALTER TABLE\nDROP INDEX");
     expect_error(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1",
                  "ERROR 42P16 index \"c_x_key\"");
-    expect(t, "ALTER TABLE c DROP CONSTRAINT c_x_key; CREATE INDEX ON c (a, x) WITH (interleave = off)",
-           "ALTER TABLE\nCREATE INDEX");
+    expect(
+        t,
+        "ALTER TABLE c DROP CONSTRAINT c_x_key; CREATE INDEX ON c (a, x) WITH (interleave = off)",
+        "ALTER TABLE\nCREATE INDEX");
     expect(t, "CREATE INDEX ON c (a, n, x)", "CREATE INDEX"); /* it needs no range of its own */
     expect_error(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1.5", "ERROR 42804");
     expect(t, "ALTER TABLE t SET PLACEMENT (voters (us 1)) WHERE a = 1", "ALTER TABLE");
