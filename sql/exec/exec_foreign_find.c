@@ -168,7 +168,8 @@ static enum status open_scan(struct child_reader *r, struct err *err)
                                  .lock = r->lock,
                                  .read_ahead = r->lock != TXN_LOCK_LOOSE};
 
-    row_leave_out_others(&o, r->link->child, r->span.index);
+    r->scanned = (struct scanned_index){r->link->child, r->span.index};
+    row_keep_to_index(&o, &r->scanned);
     return txn_scan_open(r->f->e.txn, &o, &r->scan, err);
 }
 
