@@ -10,42 +10,14 @@
 #include "base/memory_pool.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
+#include "sql/settings/setting_kinds.h"
 #include "sql/settings/setting_text.h"
 #include "sql/settings/unheeded.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/zone.h"
 
-enum setting_kind {
-    SET_STRING,
-    SET_BOOL,
-    SET_INT,
-    SET_FLOAT_DIGITS,
-    SET_TIME,
-    SET_ZONE,
-    SET_ENCODING,
-    SET_BYTEA,
-    SET_DATES,
-    SET_INTERVALS,
-    SET_PATH,
-    SET_LEVEL,
-    SET_LOG_STATEMENT,
-    SET_ISOLATION,
-    SET_ROLE,
-    SET_TEXT_SEARCH,
-    SET_SIMILARITY,
-    SET_FRACTION,
-    SET_FIXED
-};
 enum { CUSTOM_MAX = 64, PATH_MAX_SCHEMAS = 64 };
-
-struct setting_def {
-    const char *name;
-    const char *value; /* default */
-    enum setting_kind kind;
-    bool report;
-    const char *what; /* NULL: it is not listed */
-};
 
 static const struct setting_def defs[] = {
 #include "sql/settings/inert.h"
@@ -416,100 +388,9 @@ struct search_path *settings_path(struct settings *s)
     return &s->path;
 }
 
-static const char *const interval_styles[] = {[INTERVAL_POSTGRES] = "postgres",
-                                              [INTERVAL_VERBOSE] = "postgres_verbose",
-                                              [INTERVAL_STANDARD] = "sql_standard",
-                                              [INTERVAL_ISO] = "iso_8601"};
-
-/* -1: there is none of this name. */
-static int interval_style_of(const char *name)
-{
-    for (int i = 0; i <= INTERVAL_ISO; i++) {
-        if (strcasecmp(name, interval_styles[i]) == 0)
-            return i;
-    }
-    return -1;
-}
-
-static const char *const log_classes[] = {"none", "ddl", "mod", "all"};
-
-/* Returns -1 for an unknown name. */
-static int log_class_of(const char *name)
-{
-    return setting_word_among(name, log_classes, LOG_STATEMENTS_ALL + 1);
-}
-
 const struct log_settings *settings_log(const struct settings *s)
 {
     return &s->log;
-}
-
-/* The value as it is kept, or NULL if it is not valid. `room` has ZONE_NAME_MAX bytes. */
-static const char *normalise(const struct setting_def *d, const char *v,
-                             const struct text_style *style, char *room)
-{
-    struct zone zone;
-    char *end;
-
-    switch (d->kind) {
-    case SET_BOOL:
-        return setting_parse_bool(v);
-    case SET_INT:
-        (void)strtoll(v, &end, 10);
-        return end != v && *end == 0 ? v : NULL;
-    case SET_FLOAT_DIGITS:
-        return setting_in_range(v, -15, 3) ? v : NULL;
-    case SET_TIME:
-        return setting_parse_ms(v) >= 0 ? setting_put_ms(setting_parse_ms(v), room)
-               : strcmp(v, "-1") == 0   ? v
-                                        : NULL;
-    case SET_ZONE:
-        if (!zone_load(v, &zone))
-            return NULL;
-        memcpy(room, zone.name, sizeof zone.name);
-        zone_fini(&zone);
-        return room;
-    case SET_ENCODING:
-        return encoding_find(bytes_str(v)) != NULL ? encoding_find(bytes_str(v))->name : NULL;
-    case SET_BYTEA:
-        return strcasecmp(v, "hex") == 0 ? "hex" : strcasecmp(v, "escape") == 0 ? "escape" : NULL;
-    case SET_DATES:
-        return setting_put_date_style(v, *style, room);
-    case SET_INTERVALS:
-        return interval_style_of(v) >= 0 ? interval_styles[interval_style_of(v)] : NULL;
-    case SET_ISOLATION:
-        return isolation_of_name(v) != ISOLATION_UNSET ? isolation_name(isolation_of_name(v))
-                                                       : NULL;
-    case SET_LEVEL:
-        return setting_level_name(v);
-    case SET_LOG_STATEMENT:
-        return log_class_of(v) >= 0 ? log_classes[log_class_of(v)] : NULL;
-    case SET_TEXT_SEARCH:
-        return setting_put_search_config(v, room);
-    case SET_SIMILARITY:
-    case SET_FRACTION:
-        return setting_is_fraction(v) ? v : NULL;
-    case SET_PATH:
-    case SET_STRING:
-    case SET_ROLE:
-    case SET_FIXED:
-        break;
-    }
-    return v;
-}
-
-/* Values that PostgreSQL has and we have not: refused, rather than taken and not kept. */
-static enum status check_supported(const struct setting_def *d, const char *v, struct err *err)
-{
-    if (d->kind == SET_ENCODING)
-        return charset_load(encoding_find(bytes_str(v)), &(struct charset){0}, err);
-    if (strcmp(d->name, "standard_conforming_strings") == 0 && strcmp(v, "on") != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "standard_conforming_strings = off is not supported");
-    if (strcmp(d->name, "default_with_oids") == 0 && strcmp(v, "off") != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "tables declared WITH OIDS are not supported");
-    return ST_OK;
 }
 
 /* What the hot path reads is kept ready. */
@@ -533,7 +414,7 @@ static void refresh(struct settings *s, int i)
     } else if (defs[i].kind == SET_DATES) {
         (void)setting_read_date_style(s->values[i].now, &s->style); /* it has been checked */
     } else if (defs[i].kind == SET_INTERVALS) {
-        s->style.interval = (enum interval_style)interval_style_of(s->values[i].now);
+        s->style.interval = (enum interval_style)setting_interval_style(s->values[i].now);
     } else if (defs[i].kind == SET_FLOAT_DIGITS) {
         int extra = (int)strtol(s->values[i].now, NULL, 10);
 
@@ -556,7 +437,7 @@ static void refresh(struct settings *s, int i)
     } else if (strcmp(defs[i].name, "session_replication_role") == 0) {
         s->replica = strcasecmp(s->values[i].now, "replica") == 0;
     } else if (defs[i].kind == SET_LOG_STATEMENT) {
-        s->log.statements = (enum log_statements)log_class_of(s->values[i].now);
+        s->log.statements = (enum log_statements)setting_log_class(s->values[i].now);
     } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
         s->log.min_duration_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "trace_min_duration") == 0) {
@@ -635,10 +516,10 @@ enum status settings_set(struct settings *s, const char *name, const char *value
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                        "unrecognized configuration parameter \"%s\"", name);
     v = &s->values[i];
-    kept = normalise(&defs[i], value != NULL ? value : default_of(s, i), &s->style, room);
+    kept = setting_normalize(&defs[i], value != NULL ? value : default_of(s, i), &s->style, room);
     if (kept == NULL)
         return invalid(defs[i].name, value, err);
-    if (check_supported(&defs[i], kept, err) != ST_OK)
+    if (setting_check_supported(&defs[i], kept, err) != ST_OK)
         return ST_REJECT;
     if (defs[i].kind == SET_FIXED) {
         if (strcmp(v->now, kept) == 0)
