@@ -518,7 +518,8 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
         return conclude(t, st);
     txn_unbound(t, st, 0, t->op.may_arrive);
     commit_count_wait(t, &t->op);
-    if (err_is_abort(err, REASON_BOUNDARY_CHANGED))
+    /* A leader also aborts the id of a commit that has keys beyond its tablet. */
+    if (err_is_abort(err, REASON_BOUNDARY_CHANGED) || err_is_abort(err, REASON_ID_ABORTED))
         t->stale_group = t->op.rq.group;
     op_fini(&t->op);
     return st;
