@@ -7,6 +7,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/collated.h"
 #include "sql/bind/field_domains.h"
+#include "sql/bind/portable.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
@@ -388,6 +389,7 @@ static enum status bind_spread(struct binder *b, const struct expr *e, struct bx
         return reject_at(err, e->pos, SQLSTATE_UNDEFINED_FUNCTION,
                          "function %s does not take an array of arguments there", func->name);
     x = bx_new(b, BX_FUNC, func->result, e->pos);
+    portable_note_call(func);
     x->func.func = func;
     x->func.args = args;
     x->func.n = f->args.n;

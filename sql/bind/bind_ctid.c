@@ -1,6 +1,7 @@
 /* The system columns that are computed from the row: ctid (sql/func/func_ctid.h), and the key of
  * the row's changes. Also those of its stored version: xmin and the commit timestamp. */
 #include "sql/bind/bind_int.h"
+#include "sql/bind/portable.h"
 #include "sql/catalog/partition_image.h"
 #include "sql/func/change_json.h"
 #include "sql/func/func_ctid.h"
@@ -210,6 +211,7 @@ enum status bind_ctid(struct binder *b, struct block *k, const struct expr *e, s
     }
     if (is_version(e))
         return bind_version(b, k, home, r, e, out, err);
+    n_unportable++; /* a session numbers the rows itself */
     args[key->n_parts + 1] = NULL;
     TRY(bind_checksum(b, k, home, r, e->pos, &args[key->n_parts + 1], err));
     if (args[key->n_parts + 1] != NULL)

@@ -7,6 +7,7 @@
 #include "sql/bind/bind_size.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/collated.h"
+#include "sql/bind/portable.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
@@ -78,6 +79,7 @@ enum status bind_func_call(struct binder *b, const struct func *f, struct bx **a
     b->impure |= f->volatility == FUNC_VOLATILE;
     if (f->volatility == FUNC_VOLATILE)
         bind_note_volatile(b, f, args);
+    portable_note_call(f);
     e->func.func = f;
     e->func.n = n;
     e->func.args = arena_alloc(b->mem, (n + 1) * sizeof *e->func.args);

@@ -7,6 +7,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/bind_sample.h"
 #include "sql/bind/bind_system_view.h"
+#include "sql/bind/portable.h"
 #include "sql/bind/stored_names.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
@@ -558,6 +559,7 @@ static struct rte *rte_of_virtual(struct binder *b, struct block *k, const struc
 {
     struct rte *r = rte_new(b, k, RTE_VIRTUAL, v->n_columns);
 
+    n_unportable++;
     if (v != b->opts->catalog->views->sequence)
         catalog_note_all(b->opts->catalog);
     r->virt = v;

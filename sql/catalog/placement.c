@@ -233,6 +233,26 @@ bool place_sets_residency(const struct object *o)
     return sets;
 }
 
+static bool keeps_out(const char *policy, const char *region)
+{
+    struct policy p;
+
+    return parse_resident(policy, &p) && policy_find(&p.residency, region) == NULL;
+}
+
+bool place_all_admit(const struct catalog *c, const char *region)
+{
+    struct place whose, database = place_of_catalog(c);
+    bool admits = !keeps_out(nearest_policy(c, &database, &whose), region);
+
+    for (const struct object *o = c->objects; admits && o < c->objects + c->n_objects; o++) {
+        admits = o->kind != OBJECT_PLACEMENT || !keeps_out(o->comment, region);
+        for (size_t i = 0; admits && o->kind == OBJECT_PLACED_ROWS && i < o->rows->n; i++)
+            admits = !keeps_out(o->rows->values[i].policy, region);
+    }
+    return admits;
+}
+
 bool place_has_residency(const struct catalog *c, const struct table *t)
 {
     const struct placed_rows *rows = place_rows(c, t);

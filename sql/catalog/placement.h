@@ -61,6 +61,8 @@ void place_hide_values(const struct catalog *c, uint32_t table_id, enum status s
 bool place_has_residency(const struct catalog *c, const struct table *t);
 /* Whether a catalog object holds a policy with a residency. */
 bool place_sets_residency(const struct object *o);
+/* Whether the region is inside every residency of the database that `c` shows. */
+bool place_all_admit(const struct catalog *c, const char *region);
 /* Is anything under the table's own keys: a row, or, if it is interleaved, an entry of an index? */
 enum status place_has_rows(struct txn *txn, const struct table *t, enum txn_lock lock, bool *out,
                            struct err *err) MRD_CHECKED;

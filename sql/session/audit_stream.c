@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "sql/session/audit_content.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/session_int.h"
 
 /* A change whose transaction is still open. */
@@ -195,7 +196,7 @@ void audit_roles(struct session *s, struct role_chain now)
     struct audit_session *a;
     struct audit_record r;
 
-    if (file_of(s) == NULL || s->routines.is_guest)
+    if (file_of(s) == NULL || s->routines.is_guest || delegation_is_proxy(s))
         return;
     a = state_of(s);
     if (now.session == a->roles.session && now.current == a->roles.current)

@@ -5,6 +5,7 @@
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/routine_frame.h"
 
 /* One DO or CALL, from a client or a routine */
@@ -157,6 +158,7 @@ enum status routine_end_transaction(void *session, const struct txn_stmt *how, s
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TRANSACTION_TERMINATION,
                        "cannot %s while a subtransaction is active",
                        how->txn == TXN_COMMIT ? "commit" : "roll back");
+    TRY(delegation_keep_here(s, err));
     TRY(hold_loops(s, err));
     if (how->txn == TXN_COMMIT)
         st = session_commit(s, err);

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "sql/bind/portable.h"
 #include "sql/bind/routine.h"
 #include "sql/limits.h"
 #include "sql/session/called_routines.h"
@@ -222,6 +223,7 @@ const struct bx *routine_expression(void *session, const struct prepared *plan)
             return NULL;
         session_note_called(session, r->object);
     }
+    n_unportable += plan->is_unportable;
     return b->query->targets[0];
 }
 

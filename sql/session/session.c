@@ -17,6 +17,7 @@
 #include "sql/parse/ast_explain.h"
 #include "sql/recovery/dump/dump_protection.h"
 #include "sql/session/audit_stream.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/loaded_tables.h"
 #include "sql/session/resend_protocol.h"
@@ -180,7 +181,8 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     session_stats_open(s);
     session_objectives_open(s, opts);
     s->env.row_numbers = row_numbers_new(rng_next(s->rng));
-    session_begin_settings(s, opts->application_name);
+    if (!opts->is_proxy)
+        session_begin_settings(s, opts->application_name);
     session_begin_mode(s);
     s->env.regex = func_regex_new();
     session_open_activity(s, opts);
@@ -246,6 +248,7 @@ void session_close(struct session *s)
 {
     if (s == NULL)
         return;
+    delegation_close(s);
     if (session_settle(s, NULL) != ST_OK)
         s->state = SESSION_IDLE; /* nobody is there to hear of it */
     session_rollback(s);

@@ -149,6 +149,7 @@ struct session_options {
      * block. NULL: sessions cannot be ended. */
     void (*end)(void *end_arg);
     void *end_arg;
+    bool is_proxy;    /* see delegation.h; it gets no defaults from its role or database */
     bool replication; /* it also accepts the commands of the replication protocol */
     /* Returns the connection's outbox (sql/changes/stream/outbox.h), or NULL if none can be made. It is
      * called on the session's thread. NULL: the client takes no asynchronous messages. */

@@ -29,7 +29,8 @@ void session_open_activity(struct session *s, const struct session_options *opts
                                  .session = s,
                                  .end = opts->end,
                                  .end_arg = opts->end_arg,
-                                 .wait = &s->stats.wait};
+                                 .wait = &s->stats.wait,
+                                 .is_proxy = opts->is_proxy};
 
     s->activity = activity_open(s->db->activities, &o);
     session_rests(s);

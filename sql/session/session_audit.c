@@ -16,6 +16,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/session/audit_content.h"
 #include "sql/session/audit_stream.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/session_int.h"
 
 struct audit {
@@ -224,7 +225,7 @@ void session_audit_routine(void *session, const struct routine *r)
         bind_each_right(&r->steps[i].bound, s->who.by, a.role, note, &a);
         bind_each_access(&r->steps[i].bound, note_children, &a);
     }
-    if (a.text[1] != '\0')
+    if (a.text[1] != '\0' && delegation_keep_here(s, NULL) == ST_OK)
         session_audit(s, arena_printf(&mem, "%svia=function", a.text + 1));
     arena_fini(&mem);
 }

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "sql/bind/routine.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/linked_loan.h"
 #include "sql/session/loaded_tables.h"
@@ -104,6 +105,11 @@ void session_statement_failed(struct session *s, enum status st)
 {
     const struct batch *b = &s->batch;
 
+    if (delegation_has_stopped(s)) { /* it has not failed, but runs on another node */
+        s->again_from = 0;
+        session_rollback(s);
+        return;
+    }
     /* A statement by itself has tried often enough. */
     s->again_from =
         st == ST_ABORT && s->state == SESSION_IDLE && b->shared && !b->kept ? b->first_made : 0;
@@ -168,6 +174,8 @@ enum status session_check_plan(struct session *s, const struct prepared *p, stru
 {
     enum status st = ST_OK;
 
+    if (s->delegation != NULL)
+        TRY(delegation_check_plan(s, p, err));
     TRY(check_mode(s, p, err));
     TRY(session_check_restored(s, p->bound.accesses, err));
     if (tenancy_may_be_limited(&s->tenancy))

@@ -10,8 +10,10 @@
 #include "sql/catalog/names.h"
 #include "sql/parse/ast_explain.h"
 #include "sql/plan/explain.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/explain_change.h"
 #include "sql/session/statement_log.h"
+#include "txn/admin/shown.h"
 
 struct explained {
     const struct row_out *out;
@@ -69,7 +71,13 @@ static void explain_times(struct explained *x, struct json_writer *json)
         json_writer_number(json, "Planning Time", (double)split.ns[TIME_PLANNING] / NS_PER_MS, 3);
         json_writer_number(json, "Execution Time", execution_ms, 3);
         json_writer_string(json, "Time Split", parts);
+        if (delegation_is_proxy(x->s))
+            json_writer_number(json, "Delegated To", txn_node(x->s->db->opts.space), 0);
         return;
+    }
+    if (delegation_is_proxy(x->s)) {
+        (void)snprintf(line, sizeof line, "Delegated To: node %u", txn_node(x->s->db->opts.space));
+        explain_line(x, line);
     }
     (void)snprintf(line, sizeof line, "Execution Time: %.3f ms", execution_ms);
     explain_line(x, line);

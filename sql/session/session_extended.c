@@ -542,13 +542,13 @@ enum status session_sync(struct session *s, struct err *err)
     return st;
 }
 
-static bool drop_made_since(struct session *s, uint64_t from)
+void session_drop_made_since(struct session *s, uint64_t from)
 {
-    for (struct prepared *p = s->statements; p != NULL; p = p->next) {
+    for (struct prepared *p = s->statements, *next; p != NULL; p = next) {
+        next = p->next;
         if (p->made >= from)
-            return session_drop_prepared(s, p->name, NULL) == ST_OK;
+            (void)session_drop_prepared(s, p->name, NULL); /* it is there */
     }
-    return false;
 }
 
 bool session_again(struct session *s)
@@ -560,8 +560,7 @@ bool session_again(struct session *s)
     if (from != 0 && s->tries < AUTOCOMMIT_TRIES) {
         session_back_off(s, s->tries);
         if (!__atomic_load_n(&s->cancel, __ATOMIC_RELAXED)) {
-            while (drop_made_since(s, from))
-                ;
+            session_drop_made_since(s, from);
             currvals_go_back(session_currvals(s), &session_currvals(s)->txn);
             if (s->db->retries != NULL)
                 metric_add(s->db->retries, 1);

@@ -101,6 +101,7 @@ struct prepared {
 
     struct arena plan_mem;
     bool planned;
+    bool is_unportable;      /* see sql/bind/portable.h */
     uint8_t guards;          /* under which it was bound */
     struct catalog *catalog; /* a reference */
     uint64_t settings_version, stats_version;
@@ -116,15 +117,13 @@ struct prepared {
     bool wants_hints;            /* see session_route.h */
     struct route_key *route_key; /* owned; NULL if it gets none */
     int64_t planning_ns;         /* spent when it was prepared, and not counted yet */
-    const struct datum
-        *values;             /* of the parameters, while it is planned for an execution; or NULL */
-    struct past_query *past; /* owned: the source of an INSERT that reads AS OF; or NULL */
+    const struct datum *values;  /* of the parameters, while it is planned for them; or NULL */
+    struct past_query *past;     /* owned: the source of an INSERT that reads AS OF; or NULL */
     const struct bind_targets *inserted_into; /* while such a source is being planned; or NULL */
     struct column_desc *cols;
     size_t n_cols;
-    size_t n_hidden; /* columns behind those, which nobody is shown */
-    enum sql_type
-        *shown_types; /* of the columns that the client has been told of; NULL: not told */
+    size_t n_hidden;            /* columns behind those, which nobody is shown */
+    enum sql_type *shown_types; /* of the columns that the client was told of; NULL: not told */
     size_t n_shown;
 };
 
@@ -327,10 +326,11 @@ struct session {
     uint64_t n_made_portals;
     size_t in_portals; /* bytes of their rows together: not more than one statement may use */
     struct portal *running;
-    struct row_feed *feed;       /* of the COPY FROM that runs; NULL */
-    const struct sql_sink *sink; /* of the call that runs, for notices */
-    struct session_cache *cache; /* owned; NULL unless it belongs to a client cache */
-    struct session_route *route; /* owned; NULL until a statement wants routing hints */
+    struct row_feed *feed;         /* of the COPY FROM that runs; NULL */
+    const struct sql_sink *sink;   /* of the call that runs, for notices */
+    struct session_cache *cache;   /* owned; NULL unless it belongs to a client cache */
+    struct session_route *route;   /* owned; NULL until a statement wants routing hints */
+    struct delegation *delegation; /* owned; NULL until the first batch that may be delegated */
     struct session_routines routines;
     struct audit_session *audit; /* owned; NULL without an audit stream */
     struct session_stats stats;
@@ -671,6 +671,7 @@ void portal_close(struct session *s, struct portal *p);
 /* Of those that were made after so many, all but the one that runs. */
 void session_end_portals(struct session *s, uint64_t after);
 void session_free_portals(struct session *s);
+void session_drop_made_since(struct session *s, uint64_t from); /* prepared statements */
 
 /* session_encoding.c */
 /* 22P05 if a value has a character that s->result_charset lacks. */
@@ -782,7 +783,6 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
                              struct err *err) MRD_CHECKED;
 
 /* session_utility.c: everything without a plan. Rows (SHOW, EXPLAIN, EXECUTE) go to out; tag is filled. */
-/* ALTER TABLE ... SPLIT AT */
 /* session_copy.c: COPY */
 enum status session_copy(struct session *s, const struct copy_stmt *t, char *tag, size_t tag_size,
                          struct err *err) MRD_CHECKED;

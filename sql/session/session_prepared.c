@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "sql/bind/portable.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/parse/ast_explain.h"
@@ -546,6 +547,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     struct time_span planning = time_span_begin();
     const struct bind_rights rights = rights_of(s, catalog);
     const struct stmt *stmt = p->stmt;
+    const unsigned unportable_before = n_unportable;
     struct uses *watching;
     struct at_cursor found;
     struct func_env pinned;
@@ -586,6 +588,9 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     if (s->cache != NULL)
         session_cache_planned(s, p, &inputs);
     p->stats_version = stats_version;
+    /* A routine's plan outlives the statement, and with it the reading of its literals. */
+    p->is_unportable =
+        n_unportable != unportable_before || (p->literal_pin != NULL && s->routines.frame != NULL);
     p->planned = true;
     if (s->db->plans != NULL)
         metric_add(s->db->plans, 1);

@@ -8,6 +8,7 @@
 #include "sql/reject.h"
 #include "sql/session/altered_tables.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -156,6 +157,8 @@ static enum status take_value(struct session *s, int64_t oid, bool uncached, int
         TRY(altered_lock_numbered(s, true, err));
     TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
+    if (s->delegation != NULL)
+        TRY(delegation_before_nextval(s, err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL
             ? next_own(s, o, out, err)

@@ -109,6 +109,11 @@ static unsigned find_objects(const struct session *s)
            (unsigned)s->state_report.settings_too_long << LONG_SETTINGS;
 }
 
+bool session_has_own_objects(const struct session *s)
+{
+    return (find_objects(s) & ~(1U << PREPARED)) != 0;
+}
+
 static void send_objects(unsigned objects, const struct sql_sink *sink)
 {
     struct buf list = {0};

@@ -58,6 +58,9 @@ struct session_state_report {
 void session_note_default(struct session *s, const char *name);
 void session_forget_default(struct session *s, const char *name);
 
+/* Returns whether it has any of those objects but statements made by PREPARE. */
+bool session_has_own_objects(const struct session *s);
+
 void session_report_state(struct session *s, const struct sql_sink *sink);
 void session_state_report_fini(struct session_state_report *r);
 

@@ -7,6 +7,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/services/activity/statement_cluster.h"
 #include "sql/services/activity/usage_cluster.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/session_int.h"
 #include "sql/session/statement_log.h"
 #include "sql/sysviews/virtual_statements.h"
@@ -53,6 +54,8 @@ void session_stats_begin(struct session *s, const struct stmt *stmt, const char 
 {
     struct session_stats *t = &s->stats;
 
+    if (s->delegation != NULL)
+        delegation_begin_statement(s, stmt);
     t->stmt = stmt;
     t->source = source;
     t->rows = t->retries = 0;
@@ -149,6 +152,8 @@ void session_stats_end(struct session *s, enum status st, const struct err *err)
     session_trace_detach(&t->trace);
     atomic_store_explicit(&t->wait.kind, WAIT_IDLE, memory_order_relaxed);
     thread_wait = t->outer_wait;
+    if (s->delegation != NULL && !delegation_end_statement(s))
+        return;
     if (st != ST_OK && err != NULL && strcmp(err->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
         usage_add(&t->usage, 0, 0, USAGE_DEADLOCKS, 1);
     if (objective_meter_is_on(&t->objectives.meter))

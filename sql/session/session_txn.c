@@ -11,6 +11,7 @@
 #include "sql/func/func_ctid.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/eviction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -27,7 +28,7 @@ void session_pass_notice(void *session, const struct err *note, const char *seve
     struct session *s = session;
 
     if (s->sink != NULL && s->sink->notice != NULL && settings_sends(s->settings, severity) &&
-        !session_hold_notice(s, note, severity))
+        !delegation_has_stopped(s) && !session_hold_notice(s, note, severity))
         s->sink->notice(s->sink->arg, note, severity);
 }
 
@@ -89,7 +90,7 @@ void session_start_clock(struct session *s)
 {
     int64_t timeout = settings_timeout_ns(s->settings);
 
-    s->deadline_mono_ns = timeout > 0 ? mono_now() + timeout : 0;
+    s->deadline_mono_ns = timeout > 0 ? mono_now() + timeout - delegation_spent_ns(s) : 0;
     s->env.deadline_mono_ns = s->deadline_mono_ns;
     if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
         s->txn_number = 0;
@@ -359,7 +360,7 @@ static void close_runs(struct session *s)
 
 /* The last commit of a call may be left to itself once it is proposed: then whoever ends it answers the client, and this thread
  * is free for what the client says next. */
-static bool leave_commit(struct session *s)
+static bool propose_commit(struct session *s)
 {
     struct txn_told told;
 
@@ -374,6 +375,14 @@ static bool leave_commit(struct session *s)
         s->stats.wait.commits = false;
         return false;
     }
+    return true;
+}
+
+/* A proxy leaves its commits unproposed, so that the gateway can get the reply first (F20). */
+static bool leave_commit(struct session *s)
+{
+    if (!(s->delegation != NULL && delegation_defer_commit(s)) && !propose_commit(s))
+        return false;
     activity_end_txn(s->activity);
     s->left_commit.txn = s->txn;
     s->left_commit.again_from = s->batch.kept ? 0 : s->batch.first_made;
@@ -491,6 +500,8 @@ static enum status commit_txn(struct session *s, struct err *err)
         st = row_versions_stamp(&s->pool.stamps, s->txn, s->catalog, err);
         row_versions_forget(&s->pool.stamps);
     }
+    if (s->delegation != NULL && st == ST_OK && s->txn != NULL)
+        st = delegation_before_commit(s, err);
     if (st != ST_OK) {
         session_rollback_own(s);
         return st;

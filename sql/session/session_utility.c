@@ -17,6 +17,7 @@
 #include "sql/reject.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/explain_change.h"
 #include "sql/session/guest_session.h"
 #include "sql/session/password_policy.h"
@@ -606,6 +607,8 @@ enum status session_utility(struct session *s, struct prepared *p, const struct 
     int64_t audited;
     enum status st = session_authorize(s, p->stmt, err);
 
+    if (st == ST_OK && s->delegation != NULL)
+        st = delegation_check_utility(s, p->stmt, err);
     if (st == ST_OK)
         st = restriction_check_statement(s, p->stmt, err);
     if (st == ST_OK && stmt_has(p->stmt, STMT_RUNS_ALONE))

@@ -29,6 +29,13 @@ int setting_log_class(const char *name)
     return setting_word_among(name, log_classes, LOG_STATEMENTS_ALL + 1);
 }
 
+static const char *const delegation_modes[] = {"off", "automatic", "forced"};
+
+int setting_delegation_mode(const char *name)
+{
+    return setting_word_among(name, delegation_modes, DELEGATION_FORCED + 1);
+}
+
 const char *setting_normalize(const struct setting_def *d, const char *v,
                               const struct text_style *style, char *room)
 {
@@ -68,6 +75,9 @@ const char *setting_normalize(const struct setting_def *d, const char *v,
         return setting_level_name(v);
     case SET_LOG_STATEMENT:
         return setting_log_class(v) >= 0 ? log_classes[setting_log_class(v)] : NULL;
+    case SET_DELEGATION:
+        return setting_delegation_mode(v) >= 0 ? delegation_modes[setting_delegation_mode(v)]
+                                               : NULL;
     case SET_TEXT_SEARCH:
         return setting_put_search_config(v, room);
     case SET_SIMILARITY:

@@ -20,6 +20,7 @@ enum setting_kind {
     SET_PATH,
     SET_LEVEL,
     SET_LOG_STATEMENT,
+    SET_DELEGATION,
     SET_ISOLATION,
     SET_ROLE,
     SET_TEXT_SEARCH,
@@ -46,5 +47,6 @@ enum status setting_check_supported(const struct setting_def *d, const char *v,
 /* These return the number of a name, or -1 for an unknown one. */
 int setting_interval_style(const char *name);
 int setting_log_class(const char *name);
+int setting_delegation_mode(const char *name);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/memory_pool.h"
+#include "base/text.h"
 #include "sql/catalog/names.h"
 #include "sql/func/func.h"
 #include "sql/settings/setting_kinds.h"
@@ -60,6 +61,7 @@ struct settings {
     bool replica;
     int64_t idle_ms, idle_in_txn_ms;
     struct log_settings log;
+    enum delegation_mode delegation;
     bool read_only;           /* default_transaction_read_only */
     enum isolation isolation; /* default_transaction_isolation */
     uint64_t version;
@@ -257,6 +259,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     s->style.charset = &s->charset;
     s->search = func_search_settings(NULL);
     s->isolation = ISOLATION_SERIALIZABLE;
+    s->delegation = setting_delegation_mode(s->values[find("delegation")].now);
     s->log.min_duration_ns = -1;
     s->log.trace_min_duration_ns = setting_limit_ns(s->values[find("trace_min_duration")].now);
     s->idle_in_txn_ms =
@@ -356,7 +359,7 @@ struct setting_facts settings_describe(const char *name)
         [SET_BOOL] = "bool",       [SET_INT] = "integer",        [SET_FLOAT_DIGITS] = "integer",
         [SET_TIME] = "integer",    [SET_BYTEA] = "enum",         [SET_INTERVALS] = "enum",
         [SET_LEVEL] = "enum",      [SET_LOG_STATEMENT] = "enum", [SET_ISOLATION] = "enum",
-        [SET_SIMILARITY] = "real", [SET_FRACTION] = "real"};
+        [SET_SIMILARITY] = "real", [SET_FRACTION] = "real",      [SET_DELEGATION] = "enum"};
     const struct setting_def *d = find(name) >= 0 ? &defs[find(name)] : NULL;
     struct setting_facts facts = {"string", NULL,
                                   settings_is_restricted(name) ? "superuser" : "user", ""};
@@ -436,6 +439,8 @@ static void refresh(struct settings *s, int i)
         s->timeout_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "session_replication_role") == 0) {
         s->replica = strcasecmp(s->values[i].now, "replica") == 0;
+    } else if (defs[i].kind == SET_DELEGATION) {
+        s->delegation = setting_delegation_mode(s->values[i].now);
     } else if (defs[i].kind == SET_LOG_STATEMENT) {
         s->log.statements = (enum log_statements)setting_log_class(s->values[i].now);
     } else if (strcmp(defs[i].name, "log_min_duration_statement") == 0) {
@@ -784,6 +789,43 @@ void settings_each_changed(const struct settings *s,
         fn(arg, defs[user].name, committed_value(s, user));
     if (is_changed(s, user) || is_changed(s, role))
         fn(arg, defs[role].name, committed_value(s, role));
+}
+
+void settings_export(const struct settings *s, struct buf *out)
+{
+    buf_put_u8(out, strcmp(s->values[find("server_encoding")].now, "SQL_ASCII") == 0);
+    for (int i = 0; i < count_values(s); i++) {
+        if (i < N_DEFS && defs[i].kind != SET_ENCODING &&
+            strcmp(s->values[i].now, defs[i].value) == 0)
+            continue;
+        buf_put_bytes(out, bytes_str(name_of(s, i)));
+        buf_put_bytes(out, bytes_str(s->values[i].now));
+    }
+}
+
+bool settings_import(struct settings *s, struct bytes exported, struct arena *mem)
+{
+    struct rd in = rd_of(exported);
+    char room[ZONE_NAME_MAX];
+
+    if (rd_u8(&in) != 0)
+        settings_tell_byte_database(s);
+    while (!in.bad && rd_left(&in) > 0) {
+        const char *name = rd_text(&in, mem), *value = rd_text(&in, mem);
+        int i = find(name);
+
+        if (i >= 0 && setting_normalize(&defs[i], value, &s->style, room) != NULL)
+            change(s, i, value, false, false);
+        else if (i >= 0 || set_custom(s, name, value, false, false, NULL) != ST_OK)
+            return false;
+    }
+    memory_charge_set(&s->charge, all_bytes(s));
+    return !in.bad;
+}
+
+const enum delegation_mode *settings_delegation(const struct settings *s)
+{
+    return &s->delegation;
 }
 
 uint64_t settings_version(const struct settings *s)

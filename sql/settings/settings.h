@@ -97,6 +97,15 @@ void settings_each_changed(const struct settings *s,
 /* Grows whenever the result of settings_each_changed may have changed. */
 uint64_t settings_version(const struct settings *s);
 
+/* Appends all current values, the hidden and the fixed ones too. */
+void settings_export(const struct settings *s, struct buf *out);
+/* Gives them to new settings, without asking for privileges. Returns false if one is not valid. */
+bool settings_import(struct settings *s, struct bytes exported, struct arena *mem);
+
+enum delegation_mode { DELEGATION_OFF, DELEGATION_AUTOMATIC, DELEGATION_FORCED };
+/* Returns the same object for the life of the settings. */
+const enum delegation_mode *settings_delegation(const struct settings *s);
+
 const char *settings_application_name(const struct settings *s); /* borrowed until it changes */
 /* Whether the client wants messages of this severity ("NOTICE", "WARNING"). */
 bool settings_sends(struct settings *s, const char *severity);

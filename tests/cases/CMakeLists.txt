@@ -14,3 +14,8 @@ if(NOT MRD_SANITIZE)
   cases_test(tablets *join* *keys index* foreign* upsert* alter_t* ddl_in_block keyset_page merge cursor current_of with_writes)
   set_property(TEST cases.tablets APPEND PROPERTY ENVIRONMENT "TABLETS=8")
 endif()
+# From a gateway that leads nothing, and delegates all that it can.
+cases_test(delegated upsert* foreign* trigger* merge with_writes)
+cases_test(delegated_all)
+set_property(TEST cases.delegated cases.delegated_all APPEND PROPERTY ENVIRONMENT
+  "DELEGATION=forced;SPARE_GATEWAY=1")

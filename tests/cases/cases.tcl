@@ -71,6 +71,11 @@ if {[catch {
     cluster::create
     cluster::start
     set failed [run [cluster::pg [cluster::wait_writable]] $paths]
+    if {[info exists env(DELEGATION)] && [info exists env(SPARE_GATEWAY)]} {
+        lassign [cluster::delegated] sent returned
+        puts "$sent batches were delegated, and $returned came back"
+        set failed [expr {$failed || $sent == $returned}]
+    }
 } message]} {
     puts "error: $message"
 }

@@ -24,7 +24,8 @@
 #
 # One cluster per interpreter. Environment: BIN (the build's tools folder), MERIDIAND (another server), KEEP, TEST_TMP (where directories go), TABLETS (of each new
 # table and index), ROUND_TRIP_MS (between nodes), IDLE_POOL (connections of idle_pool.tcl),
-# ENCRYPTED (every node gets a store key).
+# ENCRYPTED (every node gets a store key), DELEGATION (the default of that setting), SPARE_GATEWAY
+# (wait_writable pauses placement and adds a node, which leads nothing, and `pg` returns its port).
 
 namespace eval cluster {
     variable s
@@ -86,6 +87,7 @@ proc cluster::create {args} {
     set s(time) [expr {$o(-time) eq "" ? [steady_time] : $o(-time)}]
     set s(nodes) {}
     array unset s with,*
+    unset -nocomplain s(spare) s(delegates)
     set s(namespaces) $o(-namespaces)
     set ports [free_ports [expr {2 * $o(-nodes)}]]
     for {set i 1} {$i <= $o(-nodes)} {incr i} {
@@ -181,7 +183,10 @@ proc cluster::blackhole {i j on} {
 
 proc cluster::dir {i} { variable s; return $s(dir)/n$i }
 proc cluster::log {i} { variable s; return $s(dir)/n$i.log }
-proc cluster::pg {i} { variable s; return $s(pg,$i) }
+proc cluster::pg {i} {
+    variable s
+    return $s(pg,[expr {[info exists s(spare)] ? $s(spare) : $i}])
+}
 proc cluster::rpc {i} { variable s; return $s(rpc,$i) }
 proc cluster::pid {i} { variable s; return $s(pid,$i) }
 proc cluster::host {i} { variable s; return [expr {$s(namespaces) ? "10.77.0.$i" : "127.0.0.1"}] }
@@ -474,6 +479,28 @@ proc cluster::wait_leader {{ms 15000}} {
     return $leader
 }
 
+proc cluster::add_spare_gateway {via} {
+    variable s
+    sql $via {ALTER CLUSTER PAUSE PLACEMENT}
+    set s(found) [expr {min($s(found), [llength $s(nodes)])}]
+    set i [expr {[llength $s(nodes)] + 1}]
+    lassign [free_ports 2] s(pg,$i) s(rpc,$i)
+    set s(pid,$i) 0
+    lappend s(nodes) $i
+    use $i
+    file mkdir [dir $i]
+    start $i
+    wait "the spare gateway" 60000 {expr {![catch {sql $i {TABLE harness_probe}}]}}
+    set s(spare) $i
+}
+
+# Returns how many batches the spare gateway has delegated, and how many of them came back.
+proc cluster::delegated {} {
+    variable s
+    set counts [concat {*}[lmap row [sql $s(spare) {SHOW CLUSTER METRICS}] {lrange $row 0 1}]]
+    return [lmap name {batches returns} {dict get $counts meridian_delegated_${name}_total}]
+}
+
 # Until a write commits through some node that is alive; returns that node.
 proc cluster::wait_writable {{ms 20000}} {
     variable s
@@ -486,6 +513,12 @@ proc cluster::wait_writable {{ms 20000}} {
             }
         }
         expr {$ok != 0}
+    }
+    if {[info exists ::env(DELEGATION)] && ![info exists s(delegates)]} {
+        set s(delegates) [sql $ok "ALTER ROLE ALL SET delegation = $::env(DELEGATION)"]
+    }
+    if {[info exists ::env(SPARE_GATEWAY)] && ![info exists s(spare)]} {
+        add_spare_gateway $ok
     }
     if {[info exists ::env(IDLE_POOL)] && ![info exists s(pool)]} {
         start_idle_pool $::env(IDLE_POOL)

@@ -33,14 +33,14 @@ class Answer:
 
 
 class Connection:
-    def __init__(self, port, database):
+    def __init__(self, port, database, user="postgres"):
         self.port, self.prepared, self.parsing, self.n_names = port, {}, None, 0
         self.unsent = b""
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.file = self.socket.makefile("rb")
-        self.socket.sendall(message(b"", b"\0\3\0\0user\0postgres\0database\0%s\0\0"
-                                    % database.encode()))
+        self.socket.sendall(message(b"", b"\0\3\0\0user\0%s\0database\0%s\0\0"
+                                    % (user.encode(), database.encode())))
         if error := self.receive().error:
             raise ConnectionError(error)
 

@@ -3,10 +3,8 @@
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -52,6 +50,7 @@
 #include "tools/meridiand/net_fault.h"
 #include "tools/meridiand/node_store.h"
 #include "tools/meridiand/peers.h"
+#include "tools/meridiand/pgwire/delegations.h"
 #include "tools/meridiand/pgwire/frontend.h"
 #include "tools/meridiand/preflight.h"
 #include "tools/meridiand/quorum_watch.h"
@@ -114,6 +113,7 @@ struct server {
     struct wanted_source wanted;     /* from db */
     struct sql_database *db;
     struct frontend *frontend;
+    struct delegations *delegations;
     struct events *events;
     struct monitor *monitor;
     struct tracing *tracing;
@@ -754,6 +754,8 @@ static enum status open_frontend(struct server *sv, const struct options *o, str
                                     .log = log,
                                     .metrics = sv->metrics};
 
+    opts.delegations = sv->delegations =
+        delegations_new(sv->rpc, sv->space, sv->faults, build_commit);
     return frontend_open(&opts, &sv->frontend, err);
 }
 
@@ -964,6 +966,7 @@ void server_close(struct server *sv)
     node_info_free(sv->nodes);
     cert_watch_free(sv->certs);
     peers_free(sv->peers);
+    delegations_free(sv->delegations);
     if (sv->space != NULL)
         txn_space_close(sv->space);
     commit_file_close(sv->commits);

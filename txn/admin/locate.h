@@ -8,6 +8,7 @@
 #include "base/arena.h"
 #include "base/ids.h"
 
+struct txn;
 struct txn_space;
 
 struct txn_location {
@@ -20,5 +21,15 @@ enum txn_located { TXN_LED_HERE, TXN_LED_ELSEWHERE, TXN_LEADER_UNKNOWN };
 /* Sets *out for TXN_LED_ELSEWHERE, with its keys in mem. TXN_LED_HERE allocates nothing. */
 enum txn_located txn_locate(struct txn_space *s, struct bytes key, struct arena *mem,
                             struct txn_location *out);
+
+struct txn_leader {
+    group_id tablet;
+    node_id node; /* 0: it is not known */
+};
+struct txn_leader txn_locate_tablet(struct txn_space *s, group_id tablet);
+/* Locates the lowest key that the transaction has written. Thread: the transaction's. */
+struct txn_leader txn_locate_writes(struct txn *t);
+/* Returns the locality that the node has announced, in mem; empty if none is known. */
+const char *txn_locality_of(struct txn_space *s, node_id node, struct arena *mem);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * commit_hook.h - lets a transaction add writes after a schema change has interrupted its commit.
+ * commit_hook.h - lets the owner of a transaction amend its commit, or rule it out.
  *
  * Thread: the transaction's.
  */
@@ -14,5 +14,7 @@ struct txn;
  * `renew` it never runs inside another operation, so it may read and write. If it fails, so does
  * the commit. */
 void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err *err));
+/* Makes every further operation of the transaction, and its commit, fail with this error. */
+void txn_doom(struct txn *t, const struct err *why);
 
 #endif

@@ -1,6 +1,9 @@
 #include "txn/commit/outcome_home.h"
 
+#include "base/check.h"
+#include "base/mutant.h"
 #include "txn/admin/version.h"
+#include "txn/commit/commit_retry.h"
 #include "txn/gateway/fan_out.h"
 #include "txn/rpc/op_time.h"
 #include "txn/rpc/route_fetch.h"
@@ -17,8 +20,8 @@ static bool has_locks_in(const struct txn *t, group_id group)
     return false;
 }
 
-/* A tablet that is written takes part in the commit anyway. */
-group_id txn_choose_home(struct txn *t)
+/* A tablet that is written takes part in the commit anyway. If `wanted` is 0, any will do. */
+static group_id choose_home(struct txn *t, group_id wanted)
 {
     struct bytes from = {0};
     struct arena mem;
@@ -35,7 +38,8 @@ group_id txn_choose_home(struct txn *t)
         if (wbuf_slice(&t->writes, from, 1, 1, &mem, &write, &n, NULL) != ST_OK || n == 0)
             break;
         route = routes_find(&t->s->routes, write->key, false, &mem);
-        if (route.group != 0 && !route.range.none && has_locks_in(t, route.group)) {
+        if (route.group != 0 && !route.range.none && has_locks_in(t, route.group) &&
+            (wanted == 0 || route.group == wanted)) {
             t->home = route.group;
             buf_assign(&t->home_start, route.range.start);
         }
@@ -43,6 +47,47 @@ group_id txn_choose_home(struct txn *t)
     }
     arena_fini(&mem);
     return t->home;
+}
+
+group_id txn_choose_home(struct txn *t)
+{
+    return choose_home(t, 0);
+}
+
+enum status txn_adopt_id(struct txn *t, struct txn_id id, const struct txn_homes *expected,
+                         group_id *out_home, struct err *err)
+{
+    enum status st = ST_OK;
+
+    ASSERT(!t->named && !t->own_id);
+    ASSERT(txn_will_write(t));
+    TRY(txn_usable(t, err));
+    if (!txn_has_locks(t)) /* blind writes have no tablet that could be the home */
+        TRY(commit_lock_writes(t, err));
+    if (!MUTATED(proxy_keeps_own_id))
+        t->id = id;
+    t->named = true;
+    for (size_t i = 0; i < TXN_HOMES && t->home == 0; i++)
+        if (expected->tablets[i] != 0)
+            (void)choose_home(t, expected->tablets[i]); /* t->home has the result */
+    *out_home = t->home != 0 ? t->home : choose_home(t, 0);
+out:
+    return st;
+}
+
+bool txn_will_write(const struct txn *t)
+{
+    return t->has_writes && !wbuf_is_empty(&t->writes);
+}
+
+enum status txn_new_id(struct txn_space *s, struct txn_id *out, struct err *err)
+{
+    tstamp now;
+    enum status st = space_now(s, &now, err);
+
+    if (st == ST_OK)
+        *out = space_new_id(s, now);
+    return st;
 }
 
 struct query {

@@ -13,6 +13,18 @@
  * Thread: the transaction's. */
 group_id txn_choose_home(struct txn *t);
 
+/* For a transaction that another node runs (F20): this node makes the id, and so can query it. */
+enum status txn_new_id(struct txn_space *s, struct txn_id *out, struct err *err) MRD_CHECKED;
+enum { TXN_HOMES = 2 };
+struct txn_homes {
+    group_id tablets[TXN_HOMES]; /* 0: unused */
+};
+/* Makes a transaction that has done all its writes commit under such an id. Its home is one of the
+ * expected tablets if possible, and 0 if it can have none. It may wait for locks. */
+enum status txn_adopt_id(struct txn *t, struct txn_id id, const struct txn_homes *expected,
+                         group_id *out_home, struct err *err) MRD_CHECKED;
+bool txn_will_write(const struct txn *t);
+
 /* Does what txn_outcome() does. With a home other than 0 it normally asks only that tablet.
  * Thread: any that may block, as for the next. */
 enum status txn_outcome_at(struct txn_space *s, struct txn_id id, group_id home,

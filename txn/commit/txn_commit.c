@@ -405,6 +405,11 @@ void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err
     t->amend = amend;
 }
 
+void txn_doom(struct txn *t, const struct err *why)
+{
+    (void)txn_fail(t, why->st, why); /* it returns its argument */
+}
+
 /* T33: if the writes of a large transaction change, they are staged again as a new generation. The
  * schema may change once more meanwhile. */
 static enum status amend_writes(struct txn *t, struct err *err)

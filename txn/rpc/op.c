@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "txn/admin/map.h"
+#include "txn/rpc/call_watch.h"
 #include "txn/rpc/op_call.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/op_time.h"
@@ -384,7 +385,10 @@ static void try_op(struct op *op)
     node = find_node(op);
     if (node != 0 && node != op->s->o.node) {
         op->led = leader_now(op);
-        op_call(op, node);
+        if (thread_call_watch == NULL || call_watch_ask(op, node) == ST_OK)
+            op_call(op, node);
+        else
+            end(op, op->err.st);
         return;
     }
     (void)err_set(&op->err, ST_RETRY, SQLSTATE_CANNOT_CONNECT_NOW, "no leader is known at node %u",

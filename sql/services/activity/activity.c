@@ -130,6 +130,13 @@ void activity_work(struct activity *a, const char *statement)
     pthread_mutex_unlock(&a->mu);
 }
 
+void activity_resume_work(struct activity *a)
+{
+    pthread_mutex_lock(&a->mu);
+    a->state = ACTIVITY_ACTIVE;
+    pthread_mutex_unlock(&a->mu);
+}
+
 void activity_rest(struct activity *a, const struct activity_rest *now)
 {
     int64_t us = now_us(a);
@@ -190,7 +197,7 @@ void activity_set_advisory(struct activity *a, const struct activity_advisory *n
 
 static bool is_wanted(const struct activity *a, const struct activity_question *q)
 {
-    return (q->id == 0 || q->id == a->o.id) &&
+    return (q->id == 0 || q->id == a->o.id) && (!a->o.is_proxy || a->txn.start != 0) &&
            (q->txn.start == 0 ||
             (q->txn.start == a->txn.start && q->txn.counter == a->txn.counter &&
              q->txn.gateway == a->txn.gateway));
@@ -224,7 +231,8 @@ static void show(struct activity *a, struct arena *mem, struct activity_session 
                                      .txn = a->txn,
                                      .txn_reads = a->txn_reads,
                                      .n_writes = a->n_writes,
-                                     .advisory = a->advisory};
+                                     .advisory = a->advisory,
+                                     .is_proxy = a->o.is_proxy};
 }
 
 void activities_show(struct activities *as, const struct activity_question *q, struct arena *mem,
@@ -269,7 +277,7 @@ bool activities_stop(struct activities *as, const struct activity_question *q)
 
     pthread_mutex_lock(&as->mu);
     for (struct activity *a = as->first; a != NULL && !done; a = a->next) {
-        if (a->o.id != q->id || (q->secret != 0 && q->secret != a->o.secret))
+        if (a->o.id != q->id || a->o.is_proxy || (q->secret != 0 && q->secret != a->o.secret))
             continue;
         done = true;
         if ((q->what & ACTIVITY_END) != 0 && a->o.end != NULL)

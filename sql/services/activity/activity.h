@@ -70,6 +70,7 @@ struct activity_options {
     void (*end)(void *end_arg); /* the session ends; NULL: it cannot be told to */
     void *end_arg;
     const struct wait_state *wait; /* borrowed; NULL: the session is not sampled */
+    bool is_proxy; /* it works for the session with this id, and only its transaction is shown */
 };
 struct activity *activity_open(struct activities *as, const struct activity_options *opts);
 void activity_close(struct activity *a); /* none of its callbacks runs afterwards */
@@ -79,6 +80,7 @@ void activity_end_session(struct activity *a); /* as pg_terminate_backend() does
 void activities_end_if(struct activities *as, bool (*is_due)(const void *session));
 
 void activity_work(struct activity *a, const char *statement);
+void activity_resume_work(struct activity *a); /* the last statement is active again */
 struct activity_rest {
     enum activity_state state;
     const char *application;
@@ -114,6 +116,7 @@ struct activity_session {
     bool txn_reads;    /* it takes no locks */
     uint64_t n_writes;
     struct activity_advisory advisory;
+    bool is_proxy; /* its session is missing from the view */
 };
 
 /* Several of them, or one question that is answered with yes or no. */

@@ -207,6 +207,7 @@ static void put_view(struct buf *b, const struct activity_view *v, bool with_adv
         buf_put_u64(b, (uint64_t)v->sessions[i].advisory.wanted.key);
         buf_put_u8(b, v->sessions[i].advisory.wanted.pair);
         buf_put_u8(b, v->sessions[i].advisory.wanted.shared);
+        buf_put_u8(b, v->sessions[i].is_proxy);
     }
 }
 
@@ -242,6 +243,7 @@ static bool get_view(struct bytes in, struct arena *mem, struct activity_view *i
         v.sessions[i].advisory.wanted.key = (int64_t)rd_u64(&rd);
         v.sessions[i].advisory.wanted.pair = rd_u8(&rd) != 0;
         v.sessions[i].advisory.wanted.shared = rd_u8(&rd) != 0;
+        v.sessions[i].is_proxy = rd_u8(&rd) != 0;
     }
     if (!rd.bad)
         *io = v;
@@ -284,6 +286,35 @@ static int by_id(const void *a, const void *b)
     return (x->id > y->id) - (x->id < y->id);
 }
 
+static int by_id_then_proxy(const void *a, const void *b)
+{
+    const struct activity_session *x = a, *y = b;
+
+    return x->id != y->id ? by_id(a, b) : x->is_proxy - y->is_proxy;
+}
+
+/* A session whose batch is delegated appears once, with the transaction of its proxy. */
+static void sort_and_merge(struct activity_view *v)
+{
+    size_t n = 1;
+
+    qsort(v->sessions, v->n_sessions, sizeof *v->sessions, by_id_then_proxy);
+    for (size_t i = 1; i < v->n_sessions; i++) {
+        const struct activity_session *next = &v->sessions[i];
+        struct activity_session *last = &v->sessions[n - 1];
+
+        if (!next->is_proxy || next->id != last->id) {
+            v->sessions[n++] = *next;
+        } else if (last->txn.start == 0) {
+            last->statement = next->statement;
+            last->txn = next->txn;
+            last->txn_us = next->txn_us;
+            last->txn_reads = next->txn_reads;
+        }
+    }
+    v->n_sessions = n;
+}
+
 /* of: only those whose sessions may have that number; 0: all. */
 static void ask(struct activities *as, node_id node, uint32_t of, const struct activity_question *q,
                 struct arena *mem, struct activity_view *out)
@@ -309,7 +340,7 @@ static void ask(struct activities *as, node_id node, uint32_t of, const struct a
         buf_fini(&b);
     }
     if (out->n_sessions > 1)
-        qsort(out->sessions, out->n_sessions, sizeof *out->sessions, by_id);
+        sort_and_merge(out);
 }
 
 void activities_ask(struct activities *as, node_id node, const struct activity_question *q,

@@ -255,6 +255,13 @@ bool tenancy_limits_cpu(const struct tenancy *t)
             t->tenants[1]->limits[QUOTA_CPU] != QUOTA_UNLIMITED);
 }
 
+bool tenancy_limits_work(const struct tenancy *t)
+{
+    return tenancy_limits_cpu(t) || (tenancy_may_be_limited(t) && t->job_database == 0 &&
+                                     (t->tenants[0]->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED ||
+                                      t->tenants[1]->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED));
+}
+
 /* A token bucket that holds one second of this node's allowance. */
 static enum status count_statement(struct quotas *q, struct tenant *t, struct err *err)
 {

@@ -58,6 +58,7 @@ static inline bool tenancy_may_be_limited(const struct tenancy *t)
     return t->any_limit != NULL && atomic_load_explicit(t->any_limit, memory_order_relaxed);
 }
 bool tenancy_limits_cpu(const struct tenancy *t);
+bool tenancy_limits_work(const struct tenancy *t); /* its CPU, or its rate of statements */
 /* Counts a statement. Returns 53400 if it exceeds a statement rate, or if the session would have to
  * wait too long for its share of CPU. */
 enum status tenancy_admit(struct tenancy *t, struct err *err) MRD_CHECKED;

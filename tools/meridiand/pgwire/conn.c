@@ -13,6 +13,7 @@
 #include "base/long_lived.h"
 #include "sql/changes/stream/outbox.h"
 #include "sql/func/func.h"
+#include "sql/session/delegation.h"
 #include "sql/session/route_protocol.h"
 #include "tools/meridiand/pgwire/database_alias.h"
 #include "tools/meridiand/pgwire/frontend_int.h"
@@ -30,12 +31,13 @@ enum {
 };
 
 static const char stopping[] = "terminating connection due to administrator command";
+static const enum delegation_mode never_delegates = DELEGATION_OFF;
 
 static bool conn_startup(struct conn *c);
 static bool conn_serve(struct conn *c);
 static void conn_end(struct conn *c);
 
-static void attach_thread(struct conn *c)
+void conn_attach_thread(struct conn *c)
 {
     (void)pthread_setname_np(pthread_self(), "pg-conn"); /* bench and top tell threads by it */
     memory_pool_attach(c->f->opts.memory);
@@ -63,7 +65,7 @@ static void serve_until_parked(struct conn *c)
         release_idle_resources(c);
         if (park_conn(c))
             return;
-        attach_thread(c);
+        conn_attach_thread(c);
         wire_restore_buffers(&c->w);
     }
     conn_end(c);
@@ -75,7 +77,7 @@ void *conn_main(void *conn_take)
     unsigned arena;
     bool has_started;
 
-    attach_thread(c);
+    conn_attach_thread(c);
     c->w.is_ending = &c->ended;
     arena = long_lived_begin();
     has_started = conn_startup(c);
@@ -91,7 +93,7 @@ void *conn_resume(void *conn_take)
 {
     struct conn *c = conn_take;
 
-    attach_thread(c);
+    conn_attach_thread(c);
     wire_restore_buffers(&c->w);
     serve_until_parked(c);
     return NULL;
@@ -162,6 +164,8 @@ void conn_error(struct conn *c, const struct err *err)
         (void)err_context(&c->row_error, "%s", err->context);
         err = &c->row_error;
     }
+    if (c->proxy != NULL)
+        proxy_note_error(c->proxy, err);
     if ((c->f->stopping || c->ended) && strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0) {
         (void)err_set(&stop, ST_REJECT, SQLSTATE_ADMIN_SHUTDOWN, "%s", stopping);
         err = &stop; /* it was not the user who cancelled it */
@@ -292,6 +296,12 @@ bool conn_ready(struct conn *c)
     enum session_state state = c->f->opts.backend->state(c->s);
     struct sql_sink sink = conn_sink(c);
 
+    if (c->proxy != NULL)
+        return proxy_end_transaction(c->proxy);
+    if (c->has_offered) {
+        c->has_offered = false;
+        delegation_finish(c->s);
+    }
     if (state == SESSION_IDLE && c->portals_charge.bytes != 0)
         extended_forget_portals(c); /* portals end with their transaction */
     conn_follow_idle_limit(c);
@@ -382,8 +392,10 @@ static bool handle_query(struct conn *c, struct bytes body)
         return conn_fatal(c, SQLSTATE_PROTOCOL_VIOLATION, "invalid message format: query");
     c->row_formats = &all_text;
     if (c->f->opts.backend->run(c->s, text, &sink, &err) != ST_OK) {
-        if (conn_again(c, &err))
-            return true;
+        bool alive = true;
+
+        if (delegate_batch(c, &alive) || conn_again(c, &err))
+            return alive;
         conn_error(c, &err);
     }
     return conn_ready(c);
@@ -422,7 +434,7 @@ static bool refuse_message(struct conn *c, uint8_t type, const struct err *err)
     return true;
 }
 
-static bool handle(struct conn *c, struct wire_msg *msg)
+bool conn_handle(struct conn *c, struct wire_msg *msg)
 {
     struct err err;
 
@@ -537,9 +549,11 @@ static bool conn_serve(struct conn *c)
             break;
         metric_add(c->f->m_messages, 1);
         seen_message(c);
+        if (*c->delegation != DELEGATION_OFF && c->at_rest && r == WIRE_OK)
+            delegate_offer(c);
         atomic_store_explicit(&c->at_rest, false, memory_order_relaxed);
         next_turn(c);
-        alive = r == WIRE_OK ? handle(c, &msg) : handle_too_big(c, msg.type, r);
+        alive = r == WIRE_OK ? conn_handle(c, &msg) : handle_too_big(c, msg.type, r);
         next_turn(c);
         arena_trim(&c->msg_mem);
     }
@@ -757,6 +771,7 @@ static enum status open_session(struct conn *c, const struct startup *su,
     TRY(apply_options(c, s, su->options, err));
     for (size_t i = 0; i < su->n_settings; i++)
         TRY(be->set(s, su->name[i], su->value[i], err));
+    c->delegation = c->f->opts.delegations != NULL ? delegation_mode_of(s) : &never_delegates;
     frontend_publish_session(c, s);
     if (be->env(s) != NULL)
         c->w.charset = be->env(s)->style->charset;

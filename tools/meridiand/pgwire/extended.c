@@ -17,8 +17,10 @@ static bool malformed(struct conn *c, const char *what)
 
 static bool statement_failed(struct conn *c, const struct err *err)
 {
-    if (conn_again(c, err))
-        return true;
+    bool alive = true;
+
+    if (delegate_batch(c, &alive) || conn_again(c, err))
+        return alive;
     conn_error(c, err);
     c->skip_to_sync = c->error_waits = true;
     return true;

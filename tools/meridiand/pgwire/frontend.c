@@ -138,6 +138,8 @@ enum status frontend_start(struct frontend *f, struct err *err)
         return err_set(err, ST_FATAL, SQLSTATE_INTERNAL_ERROR,
                        "cannot start the thread that accepts clients: %s", strerror(rc));
     f->accepting = true;
+    if (f->opts.delegations != NULL)
+        delegations_start(f->opts.delegations, f);
     return ST_OK;
 }
 
@@ -250,6 +252,8 @@ void frontend_stop(struct frontend *f)
     if (f->stopping)
         return;
     f->stopping = true;
+    if (f->opts.delegations != NULL)
+        delegations_stop(f->opts.delegations);
     pthread_mutex_lock(&f->mu);
     end_all_locked(f);
     pthread_mutex_unlock(&f->mu);
@@ -279,6 +283,8 @@ void frontend_close(struct frontend *f)
         return;
     frontend_stop(f);
     wait_until_gone(f);
+    if (f->opts.delegations != NULL)
+        delegations_join(f->opts.delegations);
     park_stop(f);
     if (f->wake_fd >= 0)
         (void)close(f->wake_fd);
@@ -323,7 +329,7 @@ static bool add_conn(struct frontend *f, struct conn *c, bool has_evicted)
     return room;
 }
 
-bool frontend_start_thread(struct conn *c, void *(*body)(void *conn_take))
+bool frontend_spawn(struct frontend *f, void *(*body)(void *arg), void *arg)
 {
     pthread_attr_t attr;
     pthread_t thread;
@@ -332,10 +338,10 @@ bool frontend_start_thread(struct conn *c, void *(*body)(void *conn_take))
     pthread_attr_init(&attr);
     pthread_attr_setstacksize(&attr, CONN_STACK);
     pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    rc = pthread_create(&thread, &attr, body, c);
+    rc = pthread_create(&thread, &attr, body, arg);
     pthread_attr_destroy(&attr);
     if (rc != 0)
-        log_event(c->f->opts.log, LOG_ERROR, "pg.thread", "error=%s", strerror(rc));
+        log_event(f->opts.log, LOG_ERROR, "pg.thread", "error=%s", strerror(rc));
     return rc == 0;
 }
 
@@ -415,7 +421,7 @@ static void start_conn(struct frontend *f, int fd, const struct sockaddr_storage
         wire_fini(&c->w);
         (void)close(fd);
         free(c);
-    } else if (!frontend_start_thread(c, conn_main)) {
+    } else if (!frontend_spawn(f, conn_main, c)) {
         frontend_leave(c);
     }
 }

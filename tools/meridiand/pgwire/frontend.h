@@ -81,6 +81,7 @@ enum frontend_auth {
 };
 
 struct database_aliases;
+struct delegations;
 struct login_options;
 struct logins;
 struct tls_context;
@@ -95,6 +96,7 @@ struct frontend_options {
     const struct frontend_backend *backend; /* borrowed */
     struct sql_database *db;                /* borrowed; handed to backend->open */
     const struct database_aliases *aliases; /* borrowed, may be NULL */
+    struct delegations *delegations;        /* borrowed; NULL unless the backend is sql/session */
     enum frontend_auth auth;
     const char *tls_cert, *tls_key; /* files; NULL: no TLS */
     const char *tls_ca;             /* clients need a certificate of these; NULL: they need none */

@@ -9,6 +9,7 @@
 #include <pthread.h>
 
 #include "base/arena.h"
+#include "sql/settings/settings.h"
 #include "tools/meridiand/login/login.h"
 #include "tools/meridiand/pgwire/encode.h"
 #include "tools/meridiand/pgwire/frontend.h"
@@ -75,6 +76,9 @@ struct conn {
     int wake_fd;           /* calls the thread back to its reply; -1: none was left so far */
     bool called;           /* it has been; good once the commit is settled */
     struct outbox *outbox; /* a reference; NULL until the session asks for one */
+    const enum delegation_mode *delegation; /* the session's setting */
+    bool has_offered;                       /* delegation_offer() was called for this batch */
+    struct proxy *proxy;                    /* NULL unless it is the connection of a proxy */
 };
 
 struct parking {
@@ -124,7 +128,9 @@ struct frontend {
 /* Body of a connection thread: takes c, which is in f->conns. */
 void *conn_main(void *conn_take);
 void *conn_resume(void *conn_take); /* the same for a parked connection */
-bool frontend_start_thread(struct conn *c, void *(*body)(void *conn_take));
+bool frontend_spawn(struct frontend *f, void *(*body)(void *arg), void *arg);
+void conn_attach_thread(struct conn *c);
+bool conn_handle(struct conn *c, struct wire_msg *msg); /* false: the connection is over */
 /* Is the connection to end here, before it begins anything else? */
 static inline bool frontend_ends(const struct conn *c)
 {
@@ -208,6 +214,19 @@ struct outbox *async_open_outbox(void *conn);
 bool async_put_queued(struct conn *c);
 /* Sends the outbox's messages as they come, until there is something to read from the client. */
 bool async_serve_idle(struct conn *c);
+
+/* delegate.c. Call it at the first message of a batch. */
+void delegate_offer(struct conn *c);
+/* A statement has failed. Returns true if that ended a probe: the batch has then been answered, or
+ * is about to be read again, and *out_alive is what the handler returns. */
+bool delegate_batch(struct conn *c, bool *out_alive);
+/* proxy.c: in place of ReadyForQuery, false if the batch ends here; and before an error. */
+bool proxy_end_transaction(struct proxy *p);
+void proxy_note_error(struct proxy *p, const struct err *err);
+/* Proxies are started from the first call until the second. The third waits for their end. */
+void delegations_start(struct delegations *d, struct frontend *f);
+void delegations_stop(struct delegations *d);
+void delegations_join(struct delegations *d);
 
 /* Messages of the extended protocol. False: the connection is over. */
 bool extended_parse(struct conn *c, struct bytes body);

@@ -24,7 +24,7 @@ static void resume(struct frontend *f, struct conn *c)
     metric_add(f->parking.m_parked, -1);
     pthread_mutex_unlock(&f->mu);
     ASSERT(rc == 0);
-    while (!frontend_start_thread(c, conn_resume))
+    while (!frontend_spawn(c->f, conn_resume, c))
         mono_sleep_until(mono_now() + THREAD_RETRY_MS * (int64_t)NS_PER_MS);
 }
 

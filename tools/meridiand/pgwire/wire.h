@@ -83,6 +83,11 @@ enum wire_result wire_drop(struct wire *w);
 void wire_hold(struct wire *w);
 /* Back to where wire_hold() was called. False: it was too much to keep. */
 bool wire_rewind(struct wire *w);
+/* Returns what has come since wire_hold(), which must still be in force. */
+static inline struct bytes wire_held(const struct wire *w)
+{
+    return bytes_of(w->in + w->hold_at, w->in_end - w->hold_at);
+}
 bool wire_has_message(const struct wire *w); /* the next wire_read() will not wait */
 /* Returns the name of the statement that the next message binds, if that and all up to a Sync have
  * come. Otherwise NULL. It is good until the next read. */

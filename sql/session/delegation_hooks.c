@@ -1,0 +1,191 @@
+/* What a probe and a proxy may run (F21), and how they are stopped. */
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/keycodec.h"
+#include "base/mutant.h"
+#include "sql/bind/portable.h"
+#include "sql/parse/ast_explain.h"
+#include "sql/session/delegation_int.h"
+#include "txn/commit/commit_hook.h"
+
+/* Requests for system tables belong to other transactions of the thread, such as a sequence's. */
+static bool is_for_rows(struct bytes key)
+{
+    struct rd in = rd_of(key);
+
+    return key.len == 0 || key_get_id(&in) == CATALOG_USER_DATABASE;
+}
+
+static enum status before_call(void *session, const struct watched_call *call, struct err *err)
+{
+    struct session *s = session;
+    struct delegation *d = s->delegation;
+
+    if (!is_for_rows(call->key))
+        return ST_OK;
+    if (call->may_stop && call->tablet != 0 && d->phase == PHASE_PROBING &&
+        delegation_end_probe(s, (struct txn_leader){call->tablet, call->node}, err) != ST_OK)
+        return err->st;
+    if (call->may_stop && d->phase == PHASE_FOUND)
+        return delegation_stop(s, err);
+    if (d->tally.n_calls++ == 0)
+        d->first_node = call->node;
+    if (d->tally.tablet == 0)
+        d->tally.tablet = call->tablet;
+    d->tally.n_to_first += call->node == d->first_node;
+    return ST_OK;
+}
+
+void delegation_init(struct session *s)
+{
+    s->delegation = xcalloc(1, sizeof *s->delegation);
+    s->delegation->watch = (struct call_watch){before_call, s};
+}
+
+void delegation_close(struct session *s)
+{
+    if (s->delegation == NULL)
+        return;
+    if (delegation_is_proxy(s) && s->left_commit.txn != NULL) {
+        txn_free(s->left_commit.txn);
+        s->left_commit.txn = NULL;
+        free(s->stats.commit.text);
+    }
+    if (thread_call_watch == &s->delegation->watch)
+        thread_call_watch = NULL;
+    buf_fini(&s->delegation->settings);
+    free(s->delegation);
+    s->delegation = NULL;
+}
+
+enum status delegation_stop(struct session *s, struct err *err)
+{
+    struct err why;
+    enum status st = err_set(&why, MUTATED(probe_end_catchable) ? ST_REJECT : ST_ABORT,
+                             SQLSTATE_SERIALIZATION_FAILURE,
+                             "could not serialize access: the statement is moving to another node");
+
+    ASSERT(delegation_has_stopped(s));
+    s->routines.may_retry = false;
+    s->routines.notices.n = 0;
+    s->stats.in_txn = false;
+    if (s->txn != NULL && !MUTATED(probe_end_catchable))
+        txn_doom(s->txn, &why);
+    if (err != NULL)
+        *err = why;
+    return st;
+}
+
+/* Unlike delegation_keep_here(), this says nothing about the next run of the statement. */
+static enum status refuse_once(struct session *s, struct err *err)
+{
+    s->delegation->phase = PHASE_REFUSING;
+    return delegation_stop(s, err);
+}
+
+enum status delegation_keep_here(struct session *s, struct err *err)
+{
+    struct delegation *d = s->delegation;
+
+    if (delegation_has_stopped(s))
+        return delegation_stop(s, err);
+    if (delegation_is_proxy(s)) {
+        d->is_unsuited = true;
+        return refuse_once(s, err);
+    }
+    if (d != NULL && d->phase != PHASE_OFFERED)
+        d->phase = PHASE_IDLE;
+    return ST_OK;
+}
+
+static enum status check_portable(struct session *s, struct err *err)
+{
+    return delegation_has_stopped(s) || n_unportable != s->delegation->n_unportable
+               ? delegation_keep_here(s, err)
+               : ST_OK;
+}
+
+void delegation_begin_statement(struct session *s, const struct stmt *stmt)
+{
+    if (s->delegation->phase == PHASE_OFFERED)
+        delegation_begin_probe(s, stmt);
+}
+
+bool delegation_end_statement(struct session *s)
+{
+    if (s->delegation->phase == PHASE_PROBING)
+        s->delegation->phase = PHASE_COUNTING;
+    return !delegation_has_stopped(s);
+}
+
+/* An audited statement is logged by its gateway. A pool that routes a statement needs the hints of
+ * its gateway, and then saves the call altogether. */
+enum status delegation_check_plan(struct session *s, const struct prepared *p, struct err *err)
+{
+    const struct delegation *d = s->delegation;
+
+    if (p->is_unportable || p->audited != NULL || p->route_key != NULL || p->past != NULL ||
+        s->as_of != 0)
+        return delegation_keep_here(s, err);
+    if (d->phase == PHASE_SERVING &&
+        ((s->catalog->version != d->catalog && !MUTATED(proxy_takes_any_catalog)) ||
+         (s->mode == TXN_READ_WRITE && !d->grant.may_write) ||
+         (p->bound.calls_write && !d->may_hide_writes)))
+        return refuse_once(s, err);
+    return check_portable(s, err);
+}
+
+enum status delegation_check_utility(struct session *s, const struct stmt *stmt, struct err *err)
+{
+    if (stmt->kind == STMT_CALL || MUTATED(any_statement_portable) ||
+        (stmt->kind == STMT_EXPLAIN && stmt->explain->analyze &&
+         stmt_is_planned(stmt->explain->stmt)))
+        return check_portable(s, err);
+    return delegation_keep_here(s, err);
+}
+
+/* A value that the probe took would be lost, and two nodes would take turns at the sequence. */
+enum status delegation_before_nextval(struct session *s, struct err *err)
+{
+    if (s->delegation->phase == PHASE_PROBING && !MUTATED(probe_takes_nextval))
+        return delegation_end_probe(
+            s, txn_locate_tablet(s->db->opts.space, s->delegation->hint.tablet), err);
+    return check_portable(s, err);
+}
+
+enum status delegation_before_commit(struct session *s, struct err *err)
+{
+    struct delegation *d = s->delegation;
+    enum status st;
+
+    TRY(check_portable(s, err));
+    if (d->phase == PHASE_PROBING)
+        return delegation_end_probe(s, txn_locate_writes(s->txn), err);
+    if (d->phase != PHASE_SERVING || !txn_will_write(s->txn))
+        return ST_OK;
+    ASSERT(d->grant.may_write); /* F20 */
+    session_limit_waits(s);
+    st = txn_adopt_id(s->txn, delegation_commit_id(&d->grant, d->n_commits), &d->grant.homes,
+                      &d->home, err);
+    st = session_check_timeout(s, st, err);
+out:
+    return st;
+}
+
+bool delegation_defer_commit(struct session *s)
+{
+    struct delegation *d = s->delegation;
+
+    if (!delegation_is_proxy(s) || s->txn == NULL || !txn_will_write(s->txn))
+        return false;
+    ASSERT(d->phase == PHASE_SERVING);
+    ASSERT(s->left_commit.txn == NULL);
+    if (d->n_commits++ == 0)
+        d->first_home = d->home;
+    /* The session goes on, and can no longer tell whether a schema change affects the commit. */
+    txn_on_schema(s->txn, NULL, NULL);
+    txn_before_commit(s->txn, NULL);
+    (void)session_stats_leave_commit(s, (struct txn_told){0}); /* this thread waits for it */
+    return true;
+}

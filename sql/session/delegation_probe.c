@@ -1,0 +1,185 @@
+/* The gateway's side of delegation: which batches are probed, and where they may go. */
+#include <string.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/mutant.h"
+#include "placement/core/locality.h"
+#include "sql/bind/portable.h"
+#include "sql/catalog/placement.h"
+#include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
+#include "txn/admin/shown.h"
+#include "txn/admin/version.h"
+
+enum { CURRVALS_MAX = 256 /* they travel with every batch */, PROBE_MAX_MS = 1000 };
+
+const enum delegation_mode *delegation_mode_of(const struct session *s)
+{
+    return settings_delegation(s->settings);
+}
+
+static bool is_forced(const struct session *s)
+{
+    return *delegation_mode_of(s) == DELEGATION_FORCED;
+}
+
+void delegation_offer(struct session *s, const struct delegation_offer *offer)
+{
+    ASSERT(s->state == SESSION_IDLE && s->txn == NULL);
+    if (!version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DELEGATION))
+        return;
+    if (s->delegation == NULL)
+        delegation_init(s);
+    ASSERT(s->delegation->phase == PHASE_IDLE);
+    s->delegation->phase = PHASE_OFFERED;
+    s->delegation->offer = *offer;
+}
+
+void delegation_begin_probe(struct session *s, const struct stmt *stmt)
+{
+    const uint64_t mix = 0x9e3779b97f4a7c15;
+    struct delegation *d = s->delegation;
+
+    d->key = stmt->fingerprint ^ s->database * mix;
+    d->hint = delegation_hint_get(d->offer.hints, d->key);
+    d->phase = is_forced(s) || d->hint.score >= (d->offer.is_pipeline ? 0 : 1) ? PHASE_PROBING
+                                                                               : PHASE_COUNTING;
+    d->n_unportable = n_unportable;
+    d->tally = (struct call_tally){0};
+    thread_call_watch = &d->watch;
+}
+
+static void go_idle(struct delegation *d, int64_t spent_ns)
+{
+    d->phase = PHASE_IDLE;
+    d->spent_ns = spent_ns;
+    thread_call_watch = NULL;
+}
+
+void delegation_finish(struct session *s)
+{
+    struct delegation *d = s->delegation;
+
+    if (d == NULL)
+        return;
+    ASSERT(d->phase != PHASE_FOUND);
+    if (d->phase == PHASE_COUNTING)
+        delegation_hint_ran_here(d->offer.hints, d->key, &d->tally);
+    go_idle(d, 0);
+}
+
+/* F21: returns whether the session has or needs something that its identity does not carry. The
+ * quotas on work and the statement log would count the probe as well as the proxy. */
+static bool is_tied_to_gateway(struct session *s)
+{
+    return (session_has_own_objects(s) && !MUTATED(proxy_lacks_session_objects)) ||
+           s->state_report.seeded || s->subscriber != NULL || s->cache != NULL || s->replication ||
+           s->loaded != NULL || s->is_operators_dump || s->stale_login.stale ||
+           s->cluster_mode != CLUSTER_MODE_READ_WRITE ||
+           session_currvals(s)->now.n > CURRVALS_MAX ||
+           s->stats.log->statements >= LOG_STATEMENTS_MOD ||
+           (tenancy_limits_work(&s->tenancy) && !MUTATED(proxy_escapes_quota));
+}
+
+static struct locality locality_of(const struct session *s, node_id node)
+{
+    struct locality at;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    if (locality_parse(txn_locality_of(s->db->opts.space, node, &mem), &at, NULL) != ST_OK)
+        at = (struct locality){0};
+    arena_fini(&mem);
+    return at;
+}
+
+/* F23: which tables a batch reaches shows only as it runs, so all residencies count. The gateway's
+ * own region has seen the batch anyway. */
+static bool residencies_admit(struct session *s, node_id node)
+{
+    struct admitted_node *known = &s->delegation->admitted[node % ADMITTED_NODES];
+
+    if (known->node != node || known->catalog != s->catalog->version) {
+        const struct locality there = locality_of(s, node);
+        const struct locality here = locality_of(s, txn_node(s->db->opts.space));
+
+        *known = (struct admitted_node){
+            node, s->catalog->version,
+            (here.region[0] != '\0' && strcmp(here.region, there.region) == 0) ||
+                place_all_admit(s->catalog, there.region)};
+    }
+    return known->is_admitted || MUTATED(batch_leaves_residency);
+}
+
+/* The proxy would repeat that work, with a new statement_timeout. */
+static bool has_run_long(const struct session *s)
+{
+    return mono_now() - s->stats.start_mono > PROBE_MAX_MS * (int64_t)NS_PER_MS;
+}
+
+enum status delegation_end_probe(struct session *s, struct txn_leader at, struct err *err)
+{
+    struct delegation *d = s->delegation;
+    struct txn_space *space = s->db->opts.space;
+
+    ASSERT(d->phase == PHASE_PROBING);
+    d->phase = PHASE_COUNTING;
+    if (at.node == 0 && is_forced(s))
+        at = txn_locate_tablet(space, TXN_CATALOG_GROUP);
+    if (at.node == 0 || (!is_forced(s) && (at.node == txn_node(space) || has_run_long(s))) ||
+        *d->offer.is_seen || s->batch.kept || s->txn == NULL || n_unportable != d->n_unportable ||
+        is_tied_to_gateway(s) || !residencies_admit(s, at.node) ||
+        txn_new_id(space, &d->grant.id, NULL) != ST_OK)
+        return ST_OK;
+    d->phase = PHASE_FOUND;
+    d->target = at.node;
+    d->grant.may_write = s->mode == TXN_READ_WRITE;
+    d->grant.homes =
+        (struct txn_homes){{at.tablet, d->hint.tablet != at.tablet ? d->hint.tablet : 0}};
+    d->catalog = s->catalog->version;
+    d->first_made = s->batch.first_made;
+    return delegation_stop(s, err);
+}
+
+node_id delegation_found(struct session *s, struct delegation_grant *out)
+{
+    struct delegation *d = s->delegation;
+
+    if (d == NULL || d->phase != PHASE_FOUND)
+        return 0;
+    ASSERT(s->txn == NULL && s->left_commit.txn == NULL); /* F19 */
+    thread_call_watch = NULL;
+    session_drop_batch(s);
+    activity_resume_work(s->activity);
+    *out = d->grant;
+    return d->target;
+}
+
+void delegation_rewind(struct session *s, int64_t spent_ns)
+{
+    ASSERT(s->delegation->phase == PHASE_FOUND);
+    session_drop_made_since(s, s->delegation->first_made);
+    go_idle(s->delegation, spent_ns);
+    session_rests(s);
+}
+
+void delegation_accept(struct session *s, struct bytes state, tstamp committed)
+{
+    ASSERT(s->delegation->phase == PHASE_FOUND);
+    delegation_take_state(s, state);
+    if (committed > s->last_commit)
+        s->last_commit = committed;
+    go_idle(s->delegation, 0);
+    session_rests(s);
+}
+
+void delegation_learn(struct session *s, const struct delegation_report *report)
+{
+    delegation_hint_ran_there(s->delegation->offer.hints, s->delegation->key, report);
+}
+
+bool delegation_is_cancelled(const struct session *s)
+{
+    return __atomic_load_n(&s->cancel, __ATOMIC_RELAXED);
+}

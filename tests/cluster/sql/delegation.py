@@ -1,0 +1,367 @@
+"""delegation.py CASE GATEWAY_PORT LEADER_PORT: the cases of delegation.test.
+
+The gateway leads nothing. A case prints nothing, or fails.
+"""
+import os
+import signal
+import socket
+import struct
+import sys
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "harness"))
+import pg_client
+from pg_client import Connection, fields_of, message, row_text
+
+pg_client.PATIENCE_S = 60
+GATEWAY, LEADER = map(int, sys.argv[2:4])
+SYNC, EXECUTE = message(b"S"), message(b"E", bytes(5))
+
+
+def query(text):
+    return message(b"Q", text.encode() + b"\0")
+
+
+def parse(text, name=""):
+    return message(b"P", f"{name}\0{text}\0".encode() + bytes(2))
+
+
+def run(name="", *values, limit=0):
+    """Bind, Describe and Execute."""
+    texts = [str(v).encode() for v in values]
+    bind = f"\0{name}\0".encode() + struct.pack("!HH", 0, len(texts))
+    bind += b"".join(struct.pack("!I", len(t)) + t for t in texts) + bytes(2)
+    return message(b"B", bind) + message(b"D", b"P\0") + message(b"E", struct.pack("!xI", limit))
+
+
+class Client(Connection):
+    def __init__(self, mode="forced", port=GATEWAY, **login):
+        super().__init__(port, **{"database": "meridian", **login})
+        self.run(f"SET delegation = {mode}")
+        self.pid = int(self.run("SELECT pg_backend_pid()")[0]) if mode == "off" else None
+
+    def replies(self, n_ready=1):
+        found = []
+        while n_ready > 0:
+            head = self.file.read(5)
+            found.append((head[:1], self.file.read(struct.unpack("!I", head[1:])[0] - 4)))
+            n_ready -= head[:1] == b"Z"
+        return found
+
+    def send(self, messages, n_ready=1):
+        self.socket.sendall(messages)
+        return self.replies(n_ready)
+
+    def results(self, messages, n_ready=1):
+        return outline(self.send(messages, n_ready))
+
+    def outcome(self, text):
+        return self.results(query(text))
+
+
+def outline(replies):
+    """Returns the rows and the SQLSTATEs of errors."""
+    return [row_text(body) if kind == b"D" else fields_of(body)[b"C"]
+            for kind, body in replies if kind in b"DE"]
+
+
+admin = Client("off")
+
+
+def counts():
+    rows = dict(row.split("|")[:2] for row in admin.run("SHOW CLUSTER METRICS"))
+    return [int(rows[f"meridian_delegated_{name}_total"]) for name in ("batches", "returns")]
+
+
+def check(got, wanted):
+    assert got == wanted, f"got {got}, wanted {wanted}"
+
+
+def ran(place, action, what=""):
+    """Returns the action's result. `place` is "there", "here", or "returned" by the proxy."""
+    before = counts()
+    result = action()
+    sent, returned = (now - then for now, then in zip(counts(), before))
+    check((what, "here" if sent == 0 else "returned" if returned else "there"), (what, place))
+    return result
+
+
+def expect(c, place, text, wanted):
+    check((text, ran(place, lambda: c.outcome(text), text)), (text, wanted))
+
+
+def wait(what, condition):
+    until = time.monotonic() + 30
+    while not condition():
+        assert time.monotonic() < until, f"waited for {what}"
+        time.sleep(0.02)
+
+
+def reset(more=""):
+    admin.run("DROP SCHEMA IF EXISTS public CASCADE; CREATE SCHEMA public;"
+              "GRANT ALL ON SCHEMA public TO PUBLIC;"
+              "CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE);"
+              "CREATE TABLE e (id serial PRIMARY KEY, v text);"
+              "INSERT INTO t SELECT k, 10 * k FROM generate_series(1, 9) k;" + more)
+    admin.run("SELECT * FROM t")  # the gateway learns the route
+
+
+def function(name, body, kind="FUNCTION", options="RETURNS int"):
+    return f"CREATE {kind} {name} {options} LANGUAGE plpgsql AS $$ BEGIN {body}; END $$;"
+
+
+BUMP = "UPDATE t SET v = v + 1 WHERE k = 1"
+
+
+def case_bytes():
+    batches = [
+        (query(BUMP + " RETURNING *"), 1),
+        (query(f"{BUMP}; SELECT * FROM t ORDER BY k; DELETE FROM t WHERE k = 9"), 1),
+        (query(f"{BUMP}; INSERT INTO t VALUES (20, 20)"), 1),
+        (query("SELECT noisy()"), 1),
+        (query("CALL p(NULL)"), 1),
+        (parse("SELECT v FROM t WHERE k = $1", "get") + run("get", 1) + SYNC, 1),
+        (b"".join(run("get", k) + SYNC for k in range(1, 10)), 9),
+        (b"".join(parse(f"UPDATE t SET v = -v WHERE k = {k}") + run(limit=1) + SYNC
+                  for k in (2, 3)), 2),
+        (run() + SYNC, 1),
+        (run("get", 1) + SYNC + parse("INSERT INTO t VALUES (1, 1)") + run()
+         + parse("SELECT 2") + run() + SYNC + run() + SYNC + run("get", 3) + SYNC, 4),
+        (run("get", 2) + SYNC + run("get", "x") + SYNC + run("get", 3) + SYNC, 3),
+        (message(b"C", b"Sget\0") + parse("SELECT -v FROM t WHERE k = $1", "get")
+         + run("get", 1) + SYNC, 1),
+        (parse("SELECT k FROM t ORDER BY k") + run(limit=2) + EXECUTE + SYNC, 1)]
+    seen = {}
+    for mode, place in ("off", "here"), ("forced", "there"):
+        reset(function("noisy()", f"RAISE NOTICE 'a'; {BUMP}; RAISE NOTICE 'b'; RETURN 1")
+              + function("p(INOUT n int)", BUMP + " RETURNING v INTO n", "PROCEDURE", ""))
+        c = Client(mode)
+        table = struct.pack("!I", int(admin.run("SELECT 't'::regclass::oid")[0]))
+        seen[mode] = []
+        for i, batch in enumerate(batches):
+            before = counts()
+            replies = c.send(*batch)
+            sent, returned = (now - then for now, then in zip(counts(), before))
+            check((i, sent > returned), (i, place == "there"))
+            seen[mode].append([(kind, body.replace(table, b"t")) for kind, body in replies])
+    for here, there in zip(seen["off"], seen["forced"]):
+        check(there, here)
+
+
+def case_handlers():
+    reset(function("f()", f"BEGIN {BUMP}; EXCEPTION WHEN OTHERS OR serialization_failure THEN "
+                          "PERFORM setval('e_id_seq', 50); END; RETURN 1")
+          + function("g()", f"BEGIN {BUMP}; EXCEPTION WHEN OTHERS THEN RAISE NOTICE '%', "
+                            "repeat('x', 70000); END; RETURN 1"))
+    c = Client()
+    expect(c, "there", "SELECT f()", ["1"])
+    expect(c, "there", "SELECT g()", ["1"])
+    check(admin.run("SELECT v, nextval('e_id_seq') FROM t WHERE k = 1"), ["12|1"])
+
+
+def case_sequences():
+    reset()
+    c = Client()
+    for n in "123":
+        expect(c, "there", "INSERT INTO e (v) VALUES ('a') RETURNING id", [n])
+    expect(c, "there", "SELECT lastval(), currval('e_id_seq') FROM t WHERE k = 1", ["3|3"])
+    stamp = c.run("SHOW commit_timestamp")[0]
+    check(admin.run(f"SELECT count(*) FROM e AS OF SYSTEM TIME {stamp}"), ["3"])
+    check(admin.run(f"SELECT count(*) FROM e AS OF SYSTEM TIME {int(stamp) - 1}"), ["2"])
+    c.run("SET delegation = off")
+    check(c.run("SELECT lastval()"), ["3"])
+
+
+def case_roles():
+    reset("CREATE ROLE ann LOGIN NOINHERIT; CREATE ROLE staff; GRANT staff TO ann; GRANT ALL ON t TO ann, staff;"
+          "ALTER TABLE t ENABLE ROW LEVEL SECURITY;"
+          "CREATE POLICY own ON t TO staff USING (k = current_setting('app.k')::int)")
+    admin.run("CREATE DATABASE other")
+    c, read = Client(user="ann"), "SELECT v, current_user, session_user FROM t"
+    expect(c, "there", "SELECT count(*) FROM t WHERE k = 1", ["0"])
+    c.run("SET ROLE staff; SET app.k = 2")
+    expect(c, "there", read, ["20|staff|ann"])
+    c.run("SET app.k = 3; SET TimeZone = 'Asia/Tokyo'; SET DateStyle = German")
+    expect(c, "there", "SELECT v, to_timestamp(0) FROM t", ["30|01.01.1970 09:00:00 JST"])
+    admin.run("REVOKE ALL ON t FROM staff; GRANT ALL ON e TO staff")
+    expect(c, "there", "SELECT * FROM e; " + read, ["42501"])
+    other = Client(database="other")
+    other.run("CREATE TABLE t AS SELECT 7 AS v")
+    expect(other, "there", "SELECT v, current_database() FROM t", ["7|other"])
+    admin.run("DROP OWNED BY staff, ann; DROP ROLE staff, ann")
+
+
+def case_catalog():
+    reset(function("f()", "PERFORM FROM t WHERE k = 2 FOR UPDATE; RETURN (SELECT count(*) FROM e)"))
+    c = Client()
+    c.send(parse("SELECT * FROM t WHERE k = 1", "one") + parse("SELECT v FROM e", "v")
+           + run("v") + SYNC)
+    admin.run("ALTER TABLE e ALTER v TYPE int USING 0")
+    check(c.results(run("one") + SYNC + run("v") + SYNC, 2), ["1|10", "0A000"])
+    holder = Client("off", LEADER)
+    holder.run("BEGIN; SELECT FROM t WHERE k = 2 FOR UPDATE")
+    before = counts()
+    c.socket.sendall(query("SELECT f()"))
+    wait("the lock wait", lambda: admin.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
+    admin.run("CREATE TABLE later (k int)")
+    holder.run("COMMIT")
+    check(outline(c.replies()), ["0"])
+    check(counts(), [n + 1 for n in before])
+
+
+def case_functions():
+    reset("UPDATE t SET v = 100 WHERE k = 1")
+    for call in ["set_config('app.x', '1', false)", "setval('e_id_seq', 7)", "setseed(0)",
+                 "pg_advisory_lock(1)", "pg_advisory_xact_lock(2)", "pg_notify('c', '')",
+                 "txid_current()", "pg_my_temp_schema()", "pg_postmaster_start_time()",
+                 "current_query()", "pg_cancel_backend(0)", "(SELECT ctid FROM t LIMIT 1)",
+                 "(SELECT count(*) FROM pg_prepared_statements)"]:
+        c = Client()
+        expect(c, "here", f"SELECT k FROM t WHERE k = 1 AND ({call})::text IS NULL AND false", [])
+        c = Client()
+        expect(c, "returned", f"{BUMP}; SELECT 1 WHERE ({call})::text IS NOT NULL", ["1"])
+        c.close()
+    check(admin.run("SELECT v FROM t WHERE k = 1"), ["113"])
+
+
+def case_statements():
+    reset(function("p()", f"{BUMP}; COMMIT", "PROCEDURE", "")
+          + function("f()", "RETURN 1", options="RETURNS int SET app.left = 1"))
+    for text, proof in [("SET app.x = 1", "SHOW app.x"), ("PREPARE s AS SELECT 1", "EXECUTE s"),
+                        ("CREATE TEMP TABLE x AS SELECT 1", "TABLE x"),
+                        ("DECLARE c CURSOR WITH HOLD FOR SELECT 1", "FETCH c"),
+                        ("LISTEN c", "SELECT count(*) FROM pg_listening_channels()"),
+                        ("BEGIN", "SAVEPOINT s; SELECT 1"),
+                        ("DO $$ BEGIN PERFORM f(); END $$",
+                         "SELECT (current_setting('app.left', true) = '')::int")]:
+        c = Client()
+        expect(c, "returned", f"{BUMP}; {text}", [])
+        check(c.outcome(proof), ["1"])
+        c.run("ROLLBACK")
+    expect(Client(), "returned", "CALL p()", [])
+    check(admin.run("SELECT v FROM t WHERE k = 1"), ["17"])
+    c = Client()
+    expect(c, "returned", "SELECT repeat('x', 70000) FROM t WHERE k = 1", ["x" * 70000])
+    c.run("CREATE TEMP TABLE e AS SELECT 5")
+    expect(c, "here", "SELECT k FROM t WHERE k = 1; TABLE e", ["1", "5"])
+
+
+def case_automatic():
+    reset()
+    c = Client("automatic")
+    update = "UPDATE t SET v = 1 + v WHERE 1 = k"  # hints outlast the other cases
+    expect(c, "here", update, [])
+    expect(c, "there", update, [])
+    for _ in range(3):
+        expect(c, "here", "SELECT v FROM t WHERE k = 2", ["20"])
+    c.send(parse("SELECT k FROM t WHERE k = $1", "get") + SYNC)
+    before = counts()
+    check(c.results(b"".join(run("get", k) + SYNC for k in (1, 2, 3)), 3), ["1", "2", "3"])
+    check(counts(), [before[0] + 1, before[1]])
+    expect(c, "returned", update + "; SET app.x = 1", [])
+    expect(c, "here", update, [])
+    plans = [c.run("EXPLAIN ANALYZE " + BUMP) for _ in range(2)]
+    check(["Delegated To: node 1" in plan for plan in plans], [False, True])
+
+
+def blocked(c):
+    """Starts a delegated statement that waits for a lock. Returns the holder and the session."""
+    holder = Client("off", LEADER)
+    holder.run("BEGIN; SELECT FROM t WHERE k = 2 FOR UPDATE")
+    pid = c.run("SELECT pg_backend_pid()")[0]
+    c.socket.sendall(query(f"{BUMP}; UPDATE t SET v = 0 WHERE k = 2"))
+    wait("the lock wait",
+         lambda: admin.run(f"SELECT pg_blocking_pids({pid})") == ["{%d}" % holder.pid])
+    check(admin.run(f"SELECT state FROM pg_stat_activity WHERE pid = {pid}"), ["active"])
+    return holder, pid
+
+
+def case_cancel():
+    reset()
+    c = Client()
+    holder, pid = ran("there", lambda: blocked(c))
+    admin.run(f"SELECT pg_cancel_backend({pid})")
+    check(outline(c.replies()), ["57014"])
+    for setting, state in ("statement_timeout", "57014"), ("lock_timeout", "55P03"):
+        c = Client()
+        c.run(f"SET {setting} = 500")
+        check(c.outcome("UPDATE t SET v = 0 WHERE k = 2"), [state])
+    holder.run("COMMIT")
+    c = Client()
+    holder, _ = blocked(c)
+    c.socket.shutdown(socket.SHUT_RDWR)
+    check(admin.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
+
+
+def case_orphan():
+    """Stops the gateway, whose process id follows the ports, while its proxy holds a lock."""
+    reset()
+    c, leader = Client(), Client("off", LEADER)
+    holder, _ = blocked(c)
+    os.kill(int(sys.argv[4]), signal.SIGSTOP)
+    try:
+        check(leader.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
+    finally:
+        os.kill(int(sys.argv[4]), signal.SIGCONT)
+    holder.run("COMMIT")
+    check(outline(c.replies()), [])
+    check(admin.run("SELECT v FROM t WHERE k <= 2 ORDER BY k"), ["11", "0"])
+
+
+def case_accounts():
+    reset("CREATE ROLE tenant LOGIN; GRANT ALL ON t TO tenant; GRANT SELECT ON e TO auditor")
+    c = Client(user="tenant")
+    for _ in range(3):
+        expect(c, "there", BUMP, [])
+    check(admin.run("SELECT sum(calls), sum(rows) FROM pg_stat_statements WHERE "
+                    "userid = 'tenant'::regrole AND query LIKE 'UPDATE%'"), ["3|3"])
+    expect(Client(), "here", "SELECT * FROM e", [])
+    admin.run("ALTER ROLE tenant SET quota.statements_per_second = 1000")
+    expect(c, "here", BUMP, [])
+    admin.run("DROP OWNED BY tenant; DROP ROLE tenant")
+
+
+def case_residency():
+    reset("CREATE TABLE r (k int PRIMARY KEY)")
+    c = Client()
+    admin.run("ALTER TABLE r SET PLACEMENT (voters (eu 1), residency (eu))")
+    expect(c, "there", BUMP, [])
+    admin.run("ALTER TABLE r SET PLACEMENT (voters (us 1), residency (us))")
+    expect(c, "here", BUMP, [])
+    admin.run("DROP TABLE r")
+
+
+def case_homes():
+    reset()
+    admin.run("ALTER TABLE t SPLIT AT VALUES (3), (5)")
+    c = Client()
+    c.send(parse("UPDATE t SET v = v + 1 WHERE k = $1 RETURNING v", "bump") + SYNC)
+    pipeline = b"".join(run("bump", k) + SYNC for k in (1, 3, 5, 1))
+    check(ran("there", lambda: c.results(pipeline, 4)), ["11", "31", "51", "12"])
+    check(admin.run("SELECT sum(v) FROM t"), ["454"])
+
+
+def lose(n_transactions, replies, value):
+    """The test has armed fault points at the leader."""
+    reset()
+    c = Client()
+    c.send(parse(BUMP + " RETURNING v", "bump") + SYNC)
+    check(c.results((run("bump") + SYNC) * n_transactions, n_transactions), replies)
+    leader = Client("off", LEADER)
+    wait("the proxy", lambda: not leader.run("SELECT 1 FROM pg_locks WHERE mode LIKE '%Exclusive%'"))
+    check(leader.run("SELECT v FROM t WHERE k = 1"), [value])
+
+
+def case_lost_result():
+    lose(2, ["11", "12"], "12")
+
+
+def case_lost_notice():
+    lose(2, ["40003", "40003"], "12")
+
+
+def case_late_commit():
+    lose(1, ["11"], "11")
+
+
+globals()["case_" + sys.argv[1]]()

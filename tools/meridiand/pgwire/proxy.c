@@ -1,0 +1,273 @@
+/*
+ * A proxy runs a delegated batch through the handlers of an ordinary connection. It has no socket,
+ * so a reply that would have to be flushed before its end fails, and is given up.
+ */
+#include "base/fault.h"
+#include "sql/func/func.h"
+#include "tools/meridiand/pgwire/delegations_int.h"
+
+struct proxy_run {
+    struct delegation_grant grant;
+    enum delegation_verdict verdict;
+    struct buf out; /* the replies so far */
+    struct progress done, next;
+    size_t n_announced; /* bytes of `out` */
+    unsigned n_notices, n_transactions;
+    uint8_t handling; /* the type of the current message */
+    bool has_executed;
+    bool has_failed;  /* the current transaction has, and the client is to see that */
+    bool must_return; /* the gateway is to run it */
+};
+
+/* The session */
+
+static void publish_session(struct proxy *p, struct session *s)
+{
+    pthread_mutex_lock(&p->all->mu);
+    p->conn.s = s;
+    pthread_mutex_unlock(&p->all->mu);
+}
+
+void proxy_close_session(struct proxy *p)
+{
+    struct session *s = p->conn.s;
+
+    publish_session(p, NULL);
+    session_close(s);
+    buf_fini(&p->identity);
+}
+
+static bool open_session(struct proxy *p, struct bytes identity)
+{
+    if (p->conn.s != NULL && bytes_eq(identity, buf_bytes(&p->identity)))
+        return true;
+    proxy_close_session(p);
+    publish_session(p, delegation_open_proxy(p->conn.f->opts.db, identity));
+    buf_assign(&p->identity, identity);
+    return p->conn.s != NULL;
+}
+
+/* Commits */
+
+static bool is_granted(const struct delegation_grant *g, group_id home)
+{
+    for (size_t i = 0; i < TXN_HOMES; i++)
+        if (home != 0 && g->homes.tablets[i] == home)
+            return true;
+    return false;
+}
+
+static bool await_approval(struct proxy *p)
+{
+    const int64_t until = mono_now() + delegation_silence_ns(p->all, p->gateway);
+
+    for (int64_t now; !p->is_cancelled && (now = mono_now()) < until;) {
+        bool is_approved;
+
+        pthread_mutex_lock(&p->all->mu);
+        is_approved = p->n_approved >= p->run->n_notices;
+        pthread_mutex_unlock(&p->all->mu);
+        if (is_approved)
+            return true;
+        waker_wait(&p->waker, until - now);
+    }
+    return false;
+}
+
+/* F20: sends the reply ahead of its commit. Returns false if the commit must not be proposed. */
+static bool announce(struct proxy *p, group_id home)
+{
+    struct proxy_run *r = p->run;
+    const bool needs_approval = !is_granted(&r->grant, home);
+    struct buf notice = {0};
+
+    delegation_begin_message(&notice, DELEGATION_NOTICE, r->grant.id, p->pid);
+    buf_put_varint(&notice, r->n_notices++);
+    buf_put_varint(&notice, home);
+    buf_put_u8(&notice, needs_approval);
+    buf_put_bytes(&notice, bytes_of(r->out.ptr + r->n_announced, r->out.len - r->n_announced));
+    progress_put(&notice, &r->next);
+    r->n_announced = r->out.len;
+    if (!FAULT(p->all->faults, "proxy.lose_notice"))
+        delegation_send(p->all, p->gateway, &notice);
+    buf_fini(&notice);
+    return !needs_approval || await_approval(p);
+}
+
+/* For tests: behaves like a node that is cut off until its gateway has settled the batch. */
+static void stall(struct proxy *p)
+{
+    p->is_mute = true;
+    while (!p->is_cancelled)
+        waker_wait(&p->waker, -1);
+    pthread_mutex_lock(&p->all->mu);
+    p->is_mute = p->is_cancelled = false;
+    delegation_clear_cancel(p->conn.s);
+    pthread_mutex_unlock(&p->all->mu);
+}
+
+static enum delegation_verdict commit(struct proxy *p, group_id home)
+{
+    struct err err;
+    enum status st;
+
+    if (!announce(p, home))
+        return VERDICT_GIVEN_UP;
+    if (FAULT(p->all->faults, "proxy.stall"))
+        stall(p);
+    st = session_settle(p->conn.s, &err);
+    if (st != ST_OK)
+        return st == ST_ABORT ? VERDICT_GIVEN_UP : VERDICT_IN_DOUBT;
+    buf_reset(&p->run->next.state);
+    delegation_put_state(p->conn.s, &p->run->next.state);
+    return VERDICT_NOT_BEGUN;
+}
+
+/* The handlers' calls */
+
+/* Only a statement's own fault is final. Another node, or another attempt, may do better. */
+void proxy_note_error(struct proxy *p, const struct err *err)
+{
+    struct proxy_run *r = p->run;
+
+    r->has_failed = true;
+    r->must_return |=
+        (r->handling != 'Q' && r->handling != 'E' && r->handling != 'S') ||
+        (err->st != ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0) ||
+        strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0 ||
+        strcmp(err->sqlstate, SQLSTATE_ADMIN_SHUTDOWN) == 0 || p->is_cancelled ||
+        session_leaves(p->conn.s);
+}
+
+bool proxy_end_transaction(struct proxy *p)
+{
+    struct proxy_run *r = p->run;
+    struct conn *c = &p->conn;
+    group_id home;
+
+    if (r->must_return || c->seen || !delegation_may_answer(c->s, &home))
+        return false;
+    extended_forget_portals(c);
+    encode_ready(&c->w, SESSION_IDLE);
+    buf_put(&r->out, c->w.out.ptr, c->w.out.len);
+    buf_reset(&c->w.out);
+    r->next.n_in = c->w.in_at;
+    r->next.n_out = r->out.len;
+    buf_reset(&r->next.state);
+    delegation_put_state(c->s, &r->next.state);
+    r->verdict = session_leaves(c->s) ? commit(p, home) : VERDICT_NOT_BEGUN;
+    if (r->verdict != VERDICT_NOT_BEGUN)
+        return false;
+    progress_copy(&r->done, &r->next);
+    r->n_transactions++;
+    c->complete_end = 0;
+    wire_hold(&c->w);
+    /* After an error, later messages may use a statement whose Parse was skipped. */
+    return !r->has_failed && !p->is_cancelled && r->out.len < WIRE_HOLD_MAX;
+}
+
+/* A batch */
+
+static bool handle_next(struct proxy *p)
+{
+    struct proxy_run *r = p->run;
+    struct conn *c = &p->conn;
+    const size_t at = c->w.in_at;
+    struct wire_msg msg;
+    bool goes_on;
+
+    if (!wire_has_message(&c->w) || wire_read(&c->w, &msg) != WIRE_OK)
+        return false;
+    r->verdict = VERDICT_GIVEN_UP; /* until proxy_end_transaction() knows better */
+    r->handling = msg.type;
+    r->has_executed |= msg.type == 'E';
+    if (msg.type == 'P' && !c->skip_to_sync) {
+        struct wire_rd name = wire_rd_of(msg.body);
+
+        if (r->has_executed)
+            r->next.parse_at = at;
+        else if (session_close_statement(c->s, wire_get_str(&name), NULL) != ST_OK)
+            return false; /* the client has closed the statement that had this name */
+    }
+    goes_on = conn_handle(c, &msg);
+    arena_trim(&c->msg_mem);
+    return goes_on && !r->must_return;
+}
+
+static void run_messages(struct proxy *p, size_t start, size_t len)
+{
+    struct conn *c = &p->conn;
+
+    c->w = (struct wire){.fd = -1,
+                         .in = p->request.ptr + start,
+                         .in_cap = len,
+                         .in_end = len,
+                         .held = true,
+                         .message_max = WIRE_HOLD_MAX,
+                         .charset = session_env(c->s)->style->charset};
+    c->seen = c->skip_to_sync = c->error_waits = c->row_refused = false;
+    c->complete_end = 0;
+    while (handle_next(p))
+        continue;
+    extended_forget_portals(c);
+    buf_fini(&c->w.out);
+}
+
+static void put_result(const struct proxy_run *r, const struct delegation_report *report,
+                       struct buf *out)
+{
+    buf_put_u8(out, (uint8_t)r->verdict);
+    buf_put_bytes(out, bytes_of(r->out.ptr, r->done.n_out));
+    buf_put_varint(out, r->n_transactions);
+    buf_put_varint(out, report->n_calls);
+    buf_put_varint(out, report->tablet);
+    buf_put_u8(out, report->is_unsuited);
+    buf_put_varint(out, (uint64_t)report->duration_ns);
+    progress_put(out, &r->done);
+}
+
+/* The gateway then leaves this kind of batch alone for a while. */
+void proxy_put_refusal(struct buf *out_result)
+{
+    put_result(&(struct proxy_run){.verdict = VERDICT_GIVEN_UP},
+               &(struct delegation_report){.is_unsuited = true}, out_result);
+}
+
+void proxy_run_batch(struct proxy *p, struct buf *out_result)
+{
+    struct proxy_run r = {.grant.id = p->batch, .verdict = VERDICT_GIVEN_UP};
+    struct rd in = rd_of(buf_bytes(&p->request));
+    const int64_t start = mono_now();
+    struct bytes identity, state, statements, messages;
+    struct delegation_report report;
+
+    in.bad |= !bytes_eq(rd_bytes(&in), bytes_str(p->all->build));
+    r.grant.may_write = rd_u8(&in) != 0;
+    for (size_t i = 0; i < TXN_HOMES; i++)
+        r.grant.homes.tablets[i] = rd_varint(&in);
+    identity = rd_bytes(&in);
+    state = rd_bytes(&in);
+    statements = rd_bytes(&in);
+    messages = rd_bytes(&in);
+    if (in.bad || !open_session(p, identity)) {
+        proxy_put_refusal(out_result);
+        return;
+    }
+    p->run = &r;
+    p->conn.seen = false;
+    if (delegation_serve(p->conn.s, &r.grant, state, statements))
+        run_messages(p, (size_t)(messages.ptr - p->request.ptr), messages.len);
+    report = delegation_end_batch(p->conn.s);
+    report.is_unsuited |= p->conn.seen;
+    report.duration_ns = mono_now() - start;
+    put_result(&r, &report, out_result);
+    if (r.verdict != VERDICT_NOT_BEGUN) {
+        if (!p->is_cancelled && (r.must_return || r.n_notices > 0))
+            delegation_give_up(p->conn.s);
+        proxy_close_session(p); /* it may have state that the client's session lacks */
+    }
+    p->run = NULL;
+    buf_fini(&r.out);
+    buf_fini(&r.done.state);
+    buf_fini(&r.next.state);
+}
