@@ -9,7 +9,7 @@
 
 #include "sql/func/func.h"
 
-/* The calls, system columns and system tables that this thread has bound and that are not portable. */
+/* The unportable calls, system columns and system tables that this thread has bound. */
 extern _Thread_local unsigned n_unportable;
 
 /* A user's function is judged by its statements. A built-in one must be immutable, or listed. */

@@ -59,7 +59,7 @@ bool delegation_is_cancelled(const struct session *s);
 void delegation_put_identity(const struct session *s, struct buf *out);
 /* Appends what a transaction may change in a session without ending its delegation. */
 void delegation_put_state(struct session *s, struct buf *out);
-/* Appends a prepared statement. Returns false if there is none, or if it must run at the gateway. */
+/* Appends a prepared statement. Returns false if there is none, or if it must stay here. */
 bool delegation_put_statement(struct session *s, const char *name, struct buf *out);
 
 /* The proxy */

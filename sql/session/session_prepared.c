@@ -524,6 +524,12 @@ static struct bind_rights rights_of(struct session *s, const struct catalog *bou
                                 .arg = s};
 }
 
+/* A routine's plan outlives the statement, and so does the reading of its literals. */
+static bool is_unportable(const struct session *s, const struct prepared *p, unsigned count_before)
+{
+    return n_unportable != count_before || (p->literal_pin != NULL && s->routines.frame != NULL);
+}
+
 /* values NULL: a generic plan. */
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
@@ -588,9 +594,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     if (s->cache != NULL)
         session_cache_planned(s, p, &inputs);
     p->stats_version = stats_version;
-    /* A routine's plan outlives the statement, and with it the reading of its literals. */
-    p->is_unportable =
-        n_unportable != unportable_before || (p->literal_pin != NULL && s->routines.frame != NULL);
+    p->is_unportable = is_unportable(s, p, unportable_before);
     p->planned = true;
     if (s->db->plans != NULL)
         metric_add(s->db->plans, 1);

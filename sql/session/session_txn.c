@@ -123,18 +123,23 @@ void session_limit_waits(struct session *s)
     txn_set_lock_timeout(s->txn, session_lock_timeout(s));
 }
 
-enum status session_check_timeout(const struct session *s, enum status st, struct err *err)
+/* It is not inlined, because its large frame would cost every statement. */
+static __attribute__((noinline)) enum status say_timeout(struct err *err)
 {
-    struct conflict c;
+    struct conflict c = {0};
 
-    if (st != ST_RETRY || s->deadline_mono_ns == 0 || mono_now() < s->deadline_mono_ns)
-        return st;
-    c = (struct conflict){0}; /* it is large, and every statement passes here */
     if (err != NULL)
         (void)conflict_read(err->detail, &c); /* mostly it waited for no lock */
     (void)err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                   "canceling statement due to statement timeout");
     return conflict_say(err, ST_REJECT, &c);
+}
+
+enum status session_check_timeout(const struct session *s, enum status st, struct err *err)
+{
+    if (st != ST_RETRY || s->deadline_mono_ns == 0 || mono_now() < s->deadline_mono_ns)
+        return st;
+    return say_timeout(err);
 }
 
 enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,

@@ -173,7 +173,8 @@ def case_sequences():
 
 
 def case_roles():
-    reset("CREATE ROLE ann LOGIN NOINHERIT; CREATE ROLE staff; GRANT staff TO ann; GRANT ALL ON t TO ann, staff;"
+    reset("CREATE ROLE ann LOGIN NOINHERIT; CREATE ROLE staff; GRANT staff TO ann;"
+          "GRANT ALL ON t TO ann, staff;"
           "ALTER TABLE t ENABLE ROW LEVEL SECURITY;"
           "CREATE POLICY own ON t TO staff USING (k = current_setting('app.k')::int)")
     admin.run("CREATE DATABASE other")
@@ -348,7 +349,8 @@ def lose(n_transactions, replies, value):
     c.send(parse(BUMP + " RETURNING v", "bump") + SYNC)
     check(c.results((run("bump") + SYNC) * n_transactions, n_transactions), replies)
     leader = Client("off", LEADER)
-    wait("the proxy", lambda: not leader.run("SELECT 1 FROM pg_locks WHERE mode LIKE '%Exclusive%'"))
+    wait("the proxy",
+         lambda: not leader.run("SELECT 1 FROM pg_locks WHERE mode LIKE '%Exclusive%'"))
     check(leader.run("SELECT v FROM t WHERE k = 1"), [value])
 
 

@@ -55,8 +55,8 @@ struct closed_batch closed_batch_find(struct bytes received)
 
         if (msg.type == 'Q' && msg.body.ptr == received.ptr + 5)
             return (struct closed_batch){bytes_of(received.ptr, at), 1, 1};
-        if (memchr("PBDECS", msg.type, 6) == NULL || (name != NULL && !is_ascii(name)) ||
-            (msg.type == 'S' && n_executes == 0) ||
+        if (msg.type == 0 || strchr("PBDECS", msg.type) == NULL ||
+            (name != NULL && !is_ascii(name)) || (msg.type == 'S' && n_executes == 0) ||
             (defines && has_used && !(n_executes > 0 && msg.type == 'P' && name[0] == '\0')))
             break;
         has_used |= (name != NULL && !defines) || msg.type == 'E';

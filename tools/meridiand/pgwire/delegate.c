@@ -229,8 +229,8 @@ static enum status ask_unannounced(struct remote_batch *b, unsigned n)
     return st;
 }
 
-/* F20: an id is used only after the one before has committed, so the first abort stops the proxy for
- * good. Returns false if a transaction after b->done may have committed. */
+/* F20: an id is used only after the one before has committed, so the first abort stops the proxy
+ * for good. Returns false if a transaction after b->done may have committed. */
 static bool settle_lost(struct remote_batch *b)
 {
     unsigned n = b->n_notices;

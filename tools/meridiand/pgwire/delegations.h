@@ -1,5 +1,5 @@
 /*
- * delegations.h - the batches that this node has delegated, and the proxies that it runs for others.
+ * delegations.h - the batches that this node has delegated, and the proxies that it runs.
  *
  * The frontend uses it, but it must outlive the messages between nodes.
  */

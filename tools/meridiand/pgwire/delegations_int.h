@@ -2,7 +2,7 @@
  * delegations_int.h - what the files of delegation share: delegations.c (the messages), delegate.c
  * (the gateway), proxies.c (the proxies of a node) and proxy.c (the batch of one).
  *
- * All messages are one-way, and name their batch by its id. docs/internals/delegation.md lists them.
+ * All messages are one-way, and name their batch. docs/internals/delegation.md lists them.
  */
 #ifndef MRD_TOOLS_MERIDIAND_DELEGATIONS_INT_H
 #define MRD_TOOLS_MERIDIAND_DELEGATIONS_INT_H
