@@ -149,14 +149,12 @@ def case_bytes():
 
 
 def case_handlers():
-    reset(function("f()", f"BEGIN {BUMP}; EXCEPTION WHEN OTHERS OR serialization_failure THEN "
-                          "PERFORM setval('e_id_seq', 50); END; RETURN 1")
-          + function("g()", f"BEGIN {BUMP}; EXCEPTION WHEN OTHERS THEN RAISE NOTICE '%', "
-                            "repeat('x', 70000); END; RETURN 1"))
+    reset(function("f(n int)", f"PERFORM 1 / (n - 5); {BUMP}; RETURN 1; EXCEPTION WHEN OTHERS OR "
+                               "serialization_failure THEN RETURN setval('e_id_seq', n)"))
     c = Client()
-    expect(c, "there", "SELECT f()", ["1"])
-    expect(c, "there", "SELECT g()", ["1"])
-    check(admin.run("SELECT v, nextval('e_id_seq') FROM t WHERE k = 1"), ["12|1"])
+    expect(c, "here", "SELECT f(5)", ["5"])  # from now on the handler needs no new plan
+    expect(c, "there", "SELECT f(50)", ["1"])
+    check(admin.run("SELECT v, nextval('e_id_seq') FROM t WHERE k = 1"), ["11|6"])
 
 
 def case_sequences():
@@ -340,6 +338,18 @@ def case_homes():
     pipeline = b"".join(run("bump", k) + SYNC for k in (1, 3, 5, 1))
     check(ran("there", lambda: c.results(pipeline, 4)), ["11", "31", "51", "12"])
     check(admin.run("SELECT sum(v) FROM t"), ["454"])
+
+
+def case_duplicates():
+    reset()
+    c = Client()
+    for value in range(91, 111):
+        expect(c, "there", "UPDATE t SET v = v + 1 WHERE k = 9 RETURNING v", [str(value)])
+
+
+def case_old_version():
+    reset()
+    expect(Client(), "here", BUMP, [])
 
 
 def lose(n_transactions, replies, value):
