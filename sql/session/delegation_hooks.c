@@ -2,12 +2,17 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/mutant.h"
 #include "sql/bind/portable.h"
 #include "sql/parse/ast_explain.h"
 #include "sql/session/delegation_int.h"
+#include "txn/admin/shown.h"
 #include "txn/commit/commit_hook.h"
+
+/* Outcomes are kept for a minute (T16), and the gateway needs time to ask for one. */
+enum { ID_MAX_AGE_S = 30 };
 
 /* Requests for system tables belong to other transactions of the thread, such as a sequence's. */
 static bool is_for_rows(struct bytes key)
@@ -165,6 +170,8 @@ enum status delegation_before_commit(struct session *s, struct err *err)
     if (d->phase != PHASE_SERVING || !txn_will_write(s->txn))
         return ST_OK;
     ASSERT(d->grant.may_write); /* F20 */
+    if (txn_now(s->db->opts.space) - d->grant.id.start > ID_MAX_AGE_S * (int64_t)NS_PER_S)
+        return delegation_keep_here(s, err);
     session_limit_waits(s);
     st = txn_adopt_id(s->txn, delegation_commit_id(&d->grant, d->n_commits), &d->grant.homes,
                       &d->home, err);

@@ -243,6 +243,8 @@ def case_statements():
     expect(c, "returned", "SELECT repeat('x', 70000) FROM t WHERE k = 1", ["x" * 70000])
     c.run("CREATE TEMP TABLE e AS SELECT 5")
     expect(c, "here", "SELECT k FROM t WHERE k = 1; TABLE e", ["1", "5"])
+    c.run("DROP TABLE e")
+    expect(c, "there", "SELECT k FROM t WHERE k = 1; TABLE e", ["1"])
 
 
 def case_automatic():

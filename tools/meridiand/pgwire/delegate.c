@@ -255,7 +255,9 @@ static bool run_remotely(struct remote_batch *b)
     struct buf request = begin_message(b, DELEGATION_RUN);
     bool is_settled;
 
-    if (!put_request(b, &request) || !is_connected(b)) {
+    b->report.is_unsuited = !put_request(b, &request);
+    if (b->report.is_unsuited || !is_connected(b)) {
+        delegation_learn(b->conn->s, &b->report);
         buf_fini(&request);
         return true;
     }

@@ -106,6 +106,12 @@ static void stall(struct proxy *p)
     pthread_mutex_unlock(&p->all->mu);
 }
 
+static bool is_in_doubt(enum status st, const struct err *err)
+{
+    return (st != ST_ABORT && st != ST_RETRY && st != ST_REJECT) ||
+           strcmp(err->sqlstate, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN) == 0;
+}
+
 static enum delegation_verdict commit(struct proxy *p, group_id home)
 {
     struct err err;
@@ -117,7 +123,7 @@ static enum delegation_verdict commit(struct proxy *p, group_id home)
         stall(p);
     st = session_settle(p->conn.s, &err);
     if (st != ST_OK)
-        return st == ST_ABORT ? VERDICT_GIVEN_UP : VERDICT_IN_DOUBT;
+        return is_in_doubt(st, &err) ? VERDICT_IN_DOUBT : VERDICT_GIVEN_UP;
     buf_reset(&p->run->next.state);
     delegation_put_state(p->conn.s, &p->run->next.state);
     return VERDICT_NOT_BEGUN;
