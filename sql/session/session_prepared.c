@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "sql/bind/portable.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/parse/ast_explain.h"
@@ -523,6 +524,12 @@ static struct bind_rights rights_of(struct session *s, const struct catalog *bou
                                 .arg = s};
 }
 
+/* A routine's plan outlives the statement, and so does the reading of its literals. */
+static bool is_unportable(const struct session *s, const struct prepared *p, unsigned count_before)
+{
+    return n_unportable != count_before || (p->literal_pin != NULL && s->routines.frame != NULL);
+}
+
 /* values NULL: a generic plan. */
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
@@ -546,6 +553,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     struct time_span planning = time_span_begin();
     const struct bind_rights rights = rights_of(s, catalog);
     const struct stmt *stmt = p->stmt;
+    const unsigned unportable_before = n_unportable;
     struct uses *watching;
     struct at_cursor found;
     struct func_env pinned;
@@ -586,6 +594,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     if (s->cache != NULL)
         session_cache_planned(s, p, &inputs);
     p->stats_version = stats_version;
+    p->is_unportable = is_unportable(s, p, unportable_before);
     p->planned = true;
     if (s->db->plans != NULL)
         metric_add(s->db->plans, 1);

@@ -11,6 +11,7 @@
 #include "sql/func/func_ctid.h"
 #include "sql/session/audit_stream.h"
 #include "sql/session/currvals.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/eviction.h"
 #include "sql/session/session_hooks.h"
 #include "sql/session/session_int.h"
@@ -27,7 +28,7 @@ void session_pass_notice(void *session, const struct err *note, const char *seve
     struct session *s = session;
 
     if (s->sink != NULL && s->sink->notice != NULL && settings_sends(s->settings, severity) &&
-        !session_hold_notice(s, note, severity))
+        !delegation_has_stopped(s) && !session_hold_notice(s, note, severity))
         s->sink->notice(s->sink->arg, note, severity);
 }
 
@@ -89,7 +90,7 @@ void session_start_clock(struct session *s)
 {
     int64_t timeout = settings_timeout_ns(s->settings);
 
-    s->deadline_mono_ns = timeout > 0 ? mono_now() + timeout : 0;
+    s->deadline_mono_ns = timeout > 0 ? mono_now() + timeout - delegation_spent_ns(s) : 0;
     s->env.deadline_mono_ns = s->deadline_mono_ns;
     if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
         s->txn_number = 0;
@@ -122,18 +123,23 @@ void session_limit_waits(struct session *s)
     txn_set_lock_timeout(s->txn, session_lock_timeout(s));
 }
 
-enum status session_check_timeout(const struct session *s, enum status st, struct err *err)
+/* It is not inlined, because its large frame would cost every statement. */
+static __attribute__((noinline)) enum status say_timeout(struct err *err)
 {
-    struct conflict c;
+    struct conflict c = {0};
 
-    if (st != ST_RETRY || s->deadline_mono_ns == 0 || mono_now() < s->deadline_mono_ns)
-        return st;
-    c = (struct conflict){0}; /* it is large, and every statement passes here */
     if (err != NULL)
         (void)conflict_read(err->detail, &c); /* mostly it waited for no lock */
     (void)err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                   "canceling statement due to statement timeout");
     return conflict_say(err, ST_REJECT, &c);
+}
+
+enum status session_check_timeout(const struct session *s, enum status st, struct err *err)
+{
+    if (st != ST_RETRY || s->deadline_mono_ns == 0 || mono_now() < s->deadline_mono_ns)
+        return st;
+    return say_timeout(err);
 }
 
 enum status session_read_catalog(struct session *s, struct txn_schema_lease *out_lease,
@@ -377,7 +383,7 @@ struct left_commit session_take_left_commit(struct session *s)
 
 /* The last commit of a call may be left to itself once it is proposed: then whoever ends it answers the client, and this thread
  * is free for what the client says next. */
-static bool leave_commit(struct session *s)
+static bool propose_commit(struct session *s)
 {
     struct txn_told told;
 
@@ -389,6 +395,14 @@ static bool leave_commit(struct session *s)
         s->stats.wait.commits = false;
         return false;
     }
+    return true;
+}
+
+/* A proxy leaves its commits unproposed, so that the gateway can get the reply first (F20). */
+static bool leave_commit(struct session *s)
+{
+    if (!(s->delegation != NULL && delegation_defer_commit(s)) && !propose_commit(s))
+        return false;
     s->left_commit = session_take_left_commit(s);
     return true;
 }
@@ -507,6 +521,8 @@ static enum status commit_txn(struct session *s, struct err *err)
         st = row_versions_stamp(&s->pool.stamps, s->txn, s->catalog, err);
         row_versions_forget(&s->pool.stamps);
     }
+    if (s->delegation != NULL && st == ST_OK && s->txn != NULL)
+        st = delegation_before_commit(s, err);
     if (st == ST_OK && s->txn != NULL)
         st = overlap_commit(s, &has_left, err);
     if (st != ST_OK) {

@@ -475,6 +475,11 @@ void txn_before_commit(struct txn *t, enum status (*amend)(void *arg, struct err
     t->amend = amend;
 }
 
+void txn_doom(struct txn *t, const struct err *why)
+{
+    (void)txn_fail(t, why->st, why); /* it returns its argument */
+}
+
 /* T33: if the writes of a large transaction change, they are staged again as a new generation. The
  * schema may change once more meanwhile. */
 static enum status amend_writes(struct txn *t, struct err *err)
@@ -588,7 +593,8 @@ static enum status attempt_single(struct txn *t, tstamp *out_ts, struct err *err
         return conclude(t, st);
     txn_unbound(t, st, 0, t->op.may_arrive);
     commit_count_wait(t, &t->op);
-    if (err_is_abort(err, REASON_BOUNDARY_CHANGED))
+    /* A leader also aborts the id of a commit that has keys beyond its tablet. */
+    if (err_is_abort(err, REASON_BOUNDARY_CHANGED) || err_is_abort(err, REASON_ID_ABORTED))
         t->stale_group = t->op.rq.group;
     op_fini(&t->op);
     return st;
