@@ -5,6 +5,7 @@
 #include "base/rpc.h"
 #include "tools/meridiand/pgwire/closed_batch.h"
 #include "tools/meridiand/pgwire/delegations_int.h"
+#include "tools/meridiand/pgwire/pipeline.h"
 #include "txn/core/idmap.h"
 
 enum { LOOK_MS = 20 /* for a cancellation, or a lost connection */, READY_BYTES = 6 };
@@ -35,7 +36,8 @@ void delegate_offer(struct conn *c)
 {
     struct closed_batch batch;
 
-    if (!c->w.held || c->outbox != NULL)
+    /* T50: a commit on another node could not be undone if an earlier one fails. */
+    if (!c->w.held || c->outbox != NULL || pipeline_is_busy(c))
         return;
     batch = closed_batch_find(wire_held(&c->w));
     if (batch.n_transactions == 0)

@@ -102,6 +102,8 @@ bool pipeline_may_overlap(void *arg, struct txn_told *out)
 
     if (c->seen || !c->w.held || c->outbox != NULL || c->f->opts.backend->settle_oldest == NULL)
         return false;
+    if (c->proxy != NULL) /* F20: it announces each commit before it proposes that */
+        return false;
     if (!pipeline_is_busy(c) && !starts_pipeline(&c->w))
         return false;
     if (c->pipeline == NULL) {
