@@ -226,6 +226,19 @@ static bool reads_secured_table(const struct copy *c, const struct catalog *now)
     return reads || (reads_any && (has_row_security(now) || has_row_security(then)));
 }
 
+/* In the original's schema, or in a copy of that, the copy is as closed as the original. */
+static bool leaves_closed_schema(const struct copy *c, const struct catalog *now,
+                                 const struct object *original)
+{
+    const struct restore_spec *r = &c->run->request;
+    const struct object schema = rights_schema(now, original->schema);
+
+    return r->n_schemas == 0 &&
+           catalog_schema(now, restore_new_name(r, c->was->table).schema) != original->schema &&
+           !roles_is_superuser(now, original->owner) &&
+           (rights_held(now, original->owner, &schema, false) & RIGHT_USAGE) == 0;
+}
+
 /* Returns why the copy must not belong to the owner that it would get otherwise, or NULL. */
 static const char *why_unowned(const struct copy *c, const struct catalog *now,
                                const struct object *original)
@@ -237,6 +250,8 @@ static const char *why_unowned(const struct copy *c, const struct catalog *now,
         (original == NULL || !roles_is_superuser(now, original->owner)) &&
         reads_secured_table(c, now))
         return "it may have rows that row-level security hides";
+    if (original != NULL && leaves_closed_schema(c, now, original))
+        return "its owner may not use the original's schema";
     if (original != NULL)
         return shows_more_to_owner(c, now, original)
                    ? "it has rows or columns that today's owner may never have seen"

@@ -415,6 +415,8 @@ static void print_select(struct printer *p, const struct select_stmt *s, const s
     }
     if (q->n_group_keys > 0 || q->n_sets > 0)
         line(p, 2, "GROUP BY ");
+    else if (s->group_by.n > 0) /* it makes one row, even without an aggregate */
+        line(p, 2, "GROUP BY ()");
     put_sets(p, q);
     for (size_t i = 0; q->n_sets == 0 && i < q->n_group_keys; i++) {
         put(p, i > 0 ? ", " : "");
