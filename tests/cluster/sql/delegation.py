@@ -1,4 +1,4 @@
-"""delegation.py CASE GATEWAY_PORT LEADER_PORT: the cases of delegation.test.
+"""delegation.py CASE GATEWAY_PORT LEADER_PORT: the cases of delegation*.test.
 
 The gateway leads nothing. A case prints nothing, or fails.
 """
