@@ -160,6 +160,7 @@ def case_handlers():
 def case_sequences():
     reset()
     c = Client()
+    expect(c, "returned", "SELECT lastval() FROM t WHERE k = 1", ["55000"])
     for n in "123":
         expect(c, "there", "INSERT INTO e (v) VALUES ('a') RETURNING id", [n])
     expect(c, "there", "SELECT lastval(), currval('e_id_seq') FROM t WHERE k = 1", ["3|3"])

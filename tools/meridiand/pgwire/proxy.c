@@ -131,18 +131,24 @@ static enum delegation_verdict commit(struct proxy *p, group_id home)
 
 /* The handlers' calls */
 
-/* Only a statement's own fault is final. Another node, or another attempt, may do better. */
+/* Only a statement's own fault is final. The gateway may have more memory, or the version of a
+ * collation that an index needs (55000). */
+static bool is_final(const struct err *err)
+{
+    if (err->st != ST_REJECT)
+        return strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0;
+    return strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) != 0 &&
+           strcmp(err->sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) != 0 &&
+           strcmp(err->sqlstate, SQLSTATE_ADMIN_SHUTDOWN) != 0;
+}
+
 void proxy_note_error(struct proxy *p, const struct err *err)
 {
     struct proxy_run *r = p->run;
 
     r->has_failed = true;
-    r->must_return |=
-        (r->handling != 'Q' && r->handling != 'E' && r->handling != 'S') ||
-        (err->st != ST_REJECT && strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0) ||
-        strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0 ||
-        strcmp(err->sqlstate, SQLSTATE_ADMIN_SHUTDOWN) == 0 || p->is_cancelled ||
-        session_leaves(p->conn.s);
+    r->must_return |= (r->handling != 'Q' && r->handling != 'E' && r->handling != 'S') ||
+                      !is_final(err) || p->is_cancelled || session_leaves(p->conn.s);
 }
 
 bool proxy_end_transaction(struct proxy *p)
