@@ -401,7 +401,8 @@ static void take_spans(void *arg, const struct op *op, struct key_span *io_cover
         io_covered->end = key_end_min(io_covered->end, s->entries[next]->node.key);
 }
 
-/* Answers as many of the first entries as it can without a wait, if they lie in many tablets. */
+/* Answers the first entries at once, if they lie in many tablets. It takes no locks, because
+ * REQUEST_SCANS cannot carry the savepoint by which a refusal would release them. */
 static enum status fetch_scattered_spans(struct txn *t, struct entry *const *entries, size_t n,
                                          size_t *out_n, struct err *err)
 {
@@ -413,7 +414,7 @@ static enum status fetch_scattered_spans(struct txn *t, struct entry *const *ent
     enum status st = ST_OK;
 
     *out_n = 0;
-    if (n < SCATTERED_TABLETS_MIN || !txn_may_fan_out_in_order(t, work.mode) ||
+    if (work.mode != 0 || n < SCATTERED_TABLETS_MIN || !txn_may_fan_out_in_order(t, work.mode) ||
         !txn_is_scattered(t, keys, work.mode, SCATTERED_TABLETS_MIN, skip_to_span, &s))
         return ST_OK;
     st = ordered_fan_out(t, keys, &work, &end, err);
