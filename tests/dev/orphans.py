@@ -11,6 +11,7 @@ TESTS = Path(__file__).resolve().parents[1]
 SCRIPT_SUFFIXES = {".py", ".sh", ".tcl", ".test", ".js", ".pl", ".rb", ".java"}
 NO_TESTS = {
     "bench/*": "measure speed",
+    "chaos/many_tablets.tcl": "is a campaign that needs the whole machine",
     "formats/make.tcl": "records a release's stores",
     "formats/backups/make.tcl": "records a release's backups",
     "package/check-install": "installs packages, so it needs a system that can be thrown away",
