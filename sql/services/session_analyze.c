@@ -16,8 +16,9 @@
 #include "txn/run.h"
 
 enum {
-    ROUND_S = 10, /* between two looks at what other nodes know, and at what has changed */
-    READ_S = 5,   /* how long such a look may take */
+    ROUND_S = 10,     /* between two looks at what other nodes know, and at what has changed */
+    READ_S = 5,       /* how long such a look may take */
+    EXPRESSION_S = 2, /* for a table's indexed expressions, unless a statement has asked */
     CHANGED_MIN = 500,
     REST = 20 /* times as long as a round took: tables may be large, and change all the time */
 };
@@ -117,14 +118,17 @@ static const struct bx **indexed_expressions(const struct bind_options *opts, co
 
 /* At a timestamp of its own. A table that is not there, or not yet, is passed over. n 0: all columns. */
 static enum status analyze(struct sql_database *db, const struct txn_patience *how, uint32_t table,
-                           const uint32_t *columns, size_t n, bool *out_missing, struct err *err)
+                           const uint32_t *columns, size_t n, int64_t expression_ns,
+                           bool *out_missing, struct err *err)
 {
-    struct stats_gather_options o = {.memory = db->opts.statement_memory / 4};
+    struct stats_gather_options o = {.memory = db->opts.statement_memory / 4,
+                                     .expression_ns = expression_ns};
     struct catalog *catalog = NULL;
     struct txn *txn = NULL;
     struct table_stats made = {0};
     struct func_user owner = {0};
-    struct func_env env = {.user = &owner, .cancel = how->cancel};
+    struct func_env env = {
+        .user = &owner, .cancel = how->cancel, .deadline_mono_ns = how->deadline_mono_ns};
     const struct table *t;
     struct arena mem;
     uint16_t *places;
@@ -151,7 +155,12 @@ static enum status analyze(struct sql_database *db, const struct txn_patience *h
     if (n == 0)
         o.expressions = indexed_expressions(
             &(struct bind_options){.catalog = catalog, .env = &env, .mem = &mem}, t);
-    TRY(stats_gather(&o, t, &mem, &made, err));
+    st = stats_gather(&o, t, &mem, &made, err);
+    if (st == ST_RETRY && o.expressions != NULL && expression_ns != 0) {
+        o.expressions = NULL; /* an owner's code must not hold up the tables of others */
+        st = stats_gather(&o, t, &mem, &made, err);
+    }
+    TRY(st);
     TRY(txn_answer(txn, err));
     if (place_has_residency(catalog, t))
         forget_values(&made);
@@ -212,7 +221,7 @@ static enum status analyze_tree(struct session *s, const struct txn_patience *ho
         return ST_OK;
     TRY(column_ids(t, columns, ids, err));
     if (t->partitioning == NULL) {
-        st = analyze(s->db, how, t->id, ids, columns->n, &missing, err);
+        st = analyze(s->db, how, t->id, ids, columns->n, 0, &missing, err);
         if (missing && !catalog_is_temp(t->id))
             session_notice(s, SQLSTATE_WARNING, "WARNING",
                            "skipping \"%s\" --- analyze it after its creation has committed",
@@ -260,7 +269,7 @@ enum status session_analyze(struct session *s, const struct analyzed_list *table
     }
     for (size_t i = 0; tables->n == 0 && i < s->catalog->n_tables; i++) {
         if (may_analyze(s, s->catalog->tables[i]))
-            TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, NULL, err));
+            TRY(analyze(s->db, &how, s->catalog->tables[i]->id, NULL, 0, 0, NULL, err));
     }
     if (names_columns)
         st = stats_cache_refresh(s->db->stats, &how, err);
@@ -322,7 +331,8 @@ static enum status look_around(struct sql_database *db, const bool *stop, struct
         TRY(keep_residency(db, catalog, catalog->tables[i], &how, err));
         if (!is_due(db, catalog->tables[i]->id))
             continue;
-        TRY(analyze(db, &how, catalog->tables[i]->id, NULL, 0, NULL, err));
+        TRY(analyze(db, &how, catalog->tables[i]->id, NULL, 0, EXPRESSION_S * (int64_t)NS_PER_S,
+                    NULL, err));
     }
 out:
     catalog_unref(catalog);

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "sql/catalog/row.h"
+#include "sql/limits.h"
 #include "sql/types/width.h"
 #include "txn/gateway/row_count.h"
 
@@ -26,6 +28,7 @@ struct gatherer {
     size_t n_columns;
     uint64_t rate; /* rows up to this hash are in */
     uint64_t n_rows;
+    int64_t expression_ns; /* used so far */
     struct arena *scan_mem;
     struct bytes packed; /* in scan_mem: the row counter for packed_rate */
     uint64_t packed_rate;
@@ -120,17 +123,26 @@ static const struct bx *expression_of(const struct stats_gather_options *o, uint
 }
 
 /* An expression that fails counts as NULL. */
-static void evaluate(const struct gatherer *g, struct datum *slots, struct arena *mem)
+static enum status evaluate(struct gatherer *g, struct datum *slots, struct arena *mem,
+                            struct err *err)
 {
+    const int64_t start = mono_now(), allowed = g->o->expression_ns;
     struct frame frame = {.slots = slots};
-    struct eval ev = {.frame = &frame, .env = g->o->env, .mem = mem};
+    struct func_env env = *g->o->env;
+    struct eval ev = {.frame = &frame, .env = &env, .mem = mem};
 
+    if (allowed != 0)
+        env.deadline_mono_ns = start + allowed - g->expression_ns;
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct bx *e = expression_of(g->o, g->columns[i]);
 
         if (e != NULL && bx_eval_typed(e, &ev, &slots[g->columns[i]], NULL) != ST_OK)
             slots[g->columns[i]] = datum_null(e->type);
     }
+    g->expression_ns += mono_now() - start;
+    if (allowed != 0 && g->expression_ns >= allowed)
+        return err_set(err, ST_RETRY, SQLSTATE_QUERY_CANCELED, "the expressions take too long");
+    return limit_time(g->o->env, err);
 }
 
 static enum status read_rows(struct gatherer *g, struct err *err)
@@ -170,7 +182,8 @@ static enum status read_rows(struct gatherer *g, struct err *err)
             continue;
         arena_reset(&mem);
         TRY(row_decode(t, &t->indexes[0], key, value, want, slots, &mem, err));
-        evaluate(g, slots, &mem);
+        if (g->o->expressions != NULL)
+            TRY(evaluate(g, slots, &mem, err));
         add_row(g, hash, slots, &mem);
     }
     g->n_rows += unsampled.rows;

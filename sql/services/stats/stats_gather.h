@@ -18,6 +18,7 @@ struct stats_gather_options {
     /* NULL, or for each column: the indexed expression that it stands for, or NULL. */
     const struct bx *const *expressions;
     const struct func_env *env; /* for these */
+    int64_t expression_ns;      /* 0, or how long they may take in all; ST_RETRY beyond that */
 };
 /* Into mem. */
 enum status stats_gather(const struct stats_gather_options *o, const struct table *t,
