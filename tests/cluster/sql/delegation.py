@@ -295,6 +295,31 @@ def case_cancel():
     check(admin.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
 
 
+def case_waiting_pipeline():
+    """The first reply comes while the second transaction waits, which cannot catch its recall."""
+    reset(function("f()", "UPDATE t SET v = 0 WHERE k = 2; RETURN 1;"
+                          "EXCEPTION WHEN query_canceled THEN RETURN 2"))
+    holder, c = Client("off"), Client()
+    holder.run("BEGIN; UPDATE t SET v = 1 WHERE k = 2")
+    batch = b"".join(parse(text) + run() + SYNC for text in (BUMP + " RETURNING v", "SELECT f()"))
+    check(ran("there", lambda: c.results(batch)), ["11"])
+    holder.run("COMMIT")
+    check(outline(c.replies()), ["1"])
+
+
+def case_cancelled_pipeline():
+    reset()
+    holder, leader, c = Client("off"), Client("off", LEADER), Client("off")
+    c.run("SET delegation = forced")
+    holder.run("BEGIN; UPDATE t SET v = 1 WHERE k = 2")
+    texts = BUMP, "UPDATE t SET v = 0 WHERE k = 2", BUMP + " RETURNING v"
+    c.socket.sendall(b"".join(parse(text) + run() + SYNC for text in texts))
+    wait("the lock wait", lambda: leader.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
+    admin.run(f"SELECT pg_cancel_backend({c.pid})")
+    check(outline(c.replies(3)), ["57014", "12"])
+    holder.run("COMMIT")
+
+
 def case_orphan():
     """Stops the gateway, whose process id follows the ports, while its proxy holds a lock."""
     reset()

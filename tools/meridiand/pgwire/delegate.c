@@ -302,7 +302,8 @@ static size_t fail_transaction(struct conn *c, const struct remote_batch *b, siz
 }
 
 /* Puts the replies into c->w.out, and returns the bytes of the batch that they answer. */
-static size_t put_replies(struct conn *c, const struct remote_batch *b, bool is_settled)
+static size_t put_replies(struct conn *c, const struct remote_batch *b, bool is_settled,
+                          bool is_cancelled)
 {
     size_t at = b->done.n_in;
     struct err err;
@@ -315,8 +316,7 @@ static size_t put_replies(struct conn *c, const struct remote_batch *b, bool is_
         (void)err_detail(&err, "The transaction may have committed.");
         at = fail_transaction(c, b, at, &err);
     }
-    if (at < b->in.messages.len && b->verdict != VERDICT_NOT_BEGUN &&
-        delegation_is_cancelled(c->s)) {
+    if (at < b->in.messages.len && b->verdict != VERDICT_NOT_BEGUN && is_cancelled) {
         (void)err_set(&err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                       "canceling statement due to user request");
         at = fail_transaction(c, b, at, &err);
@@ -328,6 +328,7 @@ static bool answer_client(struct conn *c, struct remote_batch *b)
 {
     const int64_t start = mono_now();
     const bool is_settled = run_remotely(b);
+    const bool is_cancelled = delegation_is_cancelled(c->s); /* repeat_parse() clears the flag */
     size_t at;
 
     extended_forget_portals(c);
@@ -336,7 +337,7 @@ static bool answer_client(struct conn *c, struct remote_batch *b)
     else
         delegation_rewind(c->s, b->in.n_executes == 1 ? mono_now() - start : 0);
     repeat_parse(c, b);
-    at = put_replies(c, b, is_settled);
+    at = put_replies(c, b, is_settled, is_cancelled);
     c->w.in_at = c->w.hold_at + at;
     if (at == 0) /* the batch runs here, from its first message */
         return true;

@@ -69,7 +69,9 @@ struct proxy {
     unsigned n_approved;  /* notices that the gateway has confirmed */
     bool is_retired;      /* it is in no bucket, and its thread ends */
     _Atomic bool is_cancelled;
-    _Atomic bool is_mute; /* by a fault point */
+    _Atomic bool is_recalled;      /* F25: the cancellation is not the client's */
+    _Atomic int64_t answered_mono; /* when a transaction of the batch last ended, or 0 */
+    _Atomic bool is_mute;          /* by a fault point */
 
     /* The rest belongs to its thread. */
     struct conn conn;

@@ -210,8 +210,20 @@ static void take_batch_locked(struct delegations *d, struct proxy *p, struct del
     buf_assign(&p->request, rd_raw(&msg->rest, rd_left(&msg->rest)));
     p->heard_mono = mono_now();
     p->n_approved = 0;
-    p->is_cancelled = false;
+    p->is_cancelled = p->is_recalled = false;
+    p->answered_mono = 0;
     waker_call(&p->waker);
+}
+
+/* F25: what a transaction waits for may itself wait for the replies of those before it. */
+static void recall_if_slow_locked(struct proxy *p)
+{
+    const int64_t answered = p->answered_mono;
+
+    if (answered == 0 || p->heard_mono - answered < DELEGATION_POKE_MS * (int64_t)NS_PER_MS / 2)
+        return;
+    p->is_recalled = true;
+    cancel_locked(p);
 }
 
 void proxies_receive_locked(struct delegations *d, struct delegation_msg *msg)
@@ -231,6 +243,8 @@ void proxies_receive_locked(struct delegations *d, struct delegation_msg *msg)
     p->heard_mono = mono_now();
     if (rd_u8(&msg->rest) != 0)
         cancel_locked(p);
+    else
+        recall_if_slow_locked(p);
     n_approved = rd_varint(&msg->rest);
     if (n_approved > p->n_approved) {
         p->n_approved = (unsigned)n_approved;

@@ -117,6 +117,7 @@ static enum delegation_verdict commit(struct proxy *p, group_id home)
     struct err err;
     enum status st;
 
+    p->answered_mono = 0; /* a commit is not recalled */
     if (!announce(p, home))
         return VERDICT_GIVEN_UP;
     if (FAULT(p->all->faults, "proxy.stall"))
@@ -157,6 +158,7 @@ bool proxy_end_transaction(struct proxy *p)
     struct conn *c = &p->conn;
     group_id home;
 
+    r->must_return |= p->is_recalled; /* an EXCEPTION clause may have caught the cancellation */
     if (r->must_return || c->seen || !delegation_may_answer(c->s, &home))
         return false;
     extended_forget_portals(c);
@@ -172,6 +174,7 @@ bool proxy_end_transaction(struct proxy *p)
         return false;
     progress_copy(&r->done, &r->next);
     r->n_transactions++;
+    p->answered_mono = mono_now();
     c->complete_end = 0;
     wire_hold(&c->w);
     /* After an error, later messages may use a statement whose Parse was skipped. */
@@ -274,7 +277,7 @@ void proxy_run_batch(struct proxy *p, struct buf *out_result)
     report.duration_ns = mono_now() - start;
     put_result(&r, &report, out_result);
     if (r.verdict != VERDICT_NOT_BEGUN) {
-        if (!p->is_cancelled && (r.must_return || r.n_notices > 0))
+        if ((!p->is_cancelled || p->is_recalled) && (r.must_return || r.n_notices > 0))
             delegation_give_up(p->conn.s);
         proxy_close_session(p); /* it may have state that the client's session lacks */
     }
