@@ -312,11 +312,11 @@ def case_cancelled_pipeline():
     holder, leader, c = Client("off"), Client("off", LEADER), Client("off")
     c.run("SET delegation = forced")
     holder.run("BEGIN; UPDATE t SET v = 1 WHERE k = 2")
-    texts = BUMP, "UPDATE t SET v = 0 WHERE k = 2", BUMP + " RETURNING v"
+    texts = BUMP, BUMP, "UPDATE t SET v = 0 WHERE k = 2", BUMP + " RETURNING v"
     c.socket.sendall(b"".join(parse(text) + run() + SYNC for text in texts))
     wait("the lock wait", lambda: leader.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
     admin.run(f"SELECT pg_cancel_backend({c.pid})")
-    check(outline(c.replies(3)), ["57014", "12"])
+    check(outline(c.replies(4)), ["57014", "13"])
     holder.run("COMMIT")
 
 
