@@ -16,6 +16,17 @@ static const struct column *visible_column(const struct table *t, uint32_t id)
     return c != NULL && !c->hidden ? c : NULL;
 }
 
+/* With another collation a column compares differently, so it counts as replaced. */
+static uint32_t id_if_same_collation(const struct table *was, uint32_t id, const struct table *is,
+                                     uint32_t id_today)
+{
+    const struct column *from = visible_column(was, id), *to = visible_column(is, id_today);
+    const bool differs = from != NULL && to != NULL && from->collation != to->collation &&
+                         strcmp(from->name, to->name) == 0;
+
+    return differs ? 0 : id_today;
+}
+
 /* Returns the column's name of then if another one has it today, or NULL. */
 static const char *captured_column(const struct table *was, uint32_t id, const struct table *is,
                                    uint32_t id_today)
@@ -61,6 +72,8 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
         shown = arena_printf(mem, "%s %s", object_noun(was), names_show_full(then, was, mem));
         id_today = pedigree_find(pedigree_of(then, was->id), all.items[i].column,
                                  pedigree_of(now, is->id));
+        if (was->table != NULL)
+            id_today = id_if_same_collation(was->table, all.items[i].column, is->table, id_today);
         if (namesake != NULL && namesake != is)
             found = found.is_gone ? found : (struct capture){.shown = shown};
         else if (was->table != NULL)

@@ -13,7 +13,7 @@
 struct capture {
     const char *shown; /* "column a of table public.t", in mem; NULL if there is none */
     bool is_column;    /* that still exists under another name */
-    bool is_gone;      /* a column that was dropped, or converted to another type */
+    bool is_gone;      /* a column that was dropped, or given another type or collation */
 };
 
 /* Finds a name in `o` of the source whose bearer is not restored, and that another has today.
