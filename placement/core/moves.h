@@ -16,9 +16,9 @@
 enum {
     /* A node has room for two large copies in each direction. Small ones take their time with round
      * trips and the receiver's checkpoint, which they can share, so more of them fit. */
-    MOVES_NODE_UNITS = 16,
+    MOVES_NODE_UNITS = 32,
     MOVE_UNITS_MAX = MOVES_NODE_UNITS / 2,
-    MOVE_UNIT_BYTES = 4 << 20,
+    MOVE_UNIT_BYTES = 2 << 20,
     MOVE_PLACES_MAX = POLICY_VOTERS_MAX + POLICY_REPLICAS_MAX,
     MOVES_TEXT_MAX = 160
 };
