@@ -206,6 +206,7 @@ struct txn {
     bool has_large_values; /* a fan-out for keys has dropped answers for lack of room */
     uint32_t n_savepoints; /* set or rolled back to so far; numbers its row locks (T37) */
     uint32_t n_refusals;   /* of its fan-outs for locks (T45) */
+    node_id last_called;   /* may know routes that the tablet map lacks; or 0 */
     uint64_t fan_out_from; /* it goes tablet by tablet until n_calls has reached this */
     uint32_t n_ahead;      /* parts that have gone ahead of the commit; 0: it carries them itself */
     uint64_t view;         /* of own writes that reads see: 0 all, else up to number view - 1 */

@@ -444,8 +444,10 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     } while (op->moved);
     if (locks && (st == ST_OK || st == ST_NOTFOUND))
         txn_note_stood(t, op, asked);
-    if (op->n_calls > 0)
+    if (op->n_calls > 0) {
         held_note(t, op, st);
+        t->last_called = op->called;
+    }
     if (t->meter.note != NULL)
         txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);

@@ -26,10 +26,22 @@ bool txn_is_remote(const struct txn *t, struct bytes key, int mode)
            (mode != 0 || space_applied_at(t->s, key, key, false, t->read_ts) == NULL);
 }
 
+/* The catalog's replicas may lag behind a split, but not the leader that has just answered. */
+static struct route find_route(struct txn *t, struct key_span keys, struct arena *mem)
+{
+    const struct txn_patience how = {t->deadline_mono_ns, t->cancel};
+    const struct route route = route_fetch_find(t->s, keys, 0, &how, mem);
+    const node_id neighbor = t->last_called;
+
+    if (route.group != 0 || neighbor == 0)
+        return route;
+    t->last_called = 0;
+    return route_fetch_find(t->s, keys, neighbor, &how, mem);
+}
+
 bool txn_is_scattered(struct txn *t, struct key_span keys, int mode, size_t least,
                       bool (*narrow)(void *arg, struct key_span *io_keys), void *arg)
 {
-    const struct txn_patience how = {t->deadline_mono_ns, t->cancel};
     group_id group = routes_find(&t->s->routes, keys.start, false, NULL).group;
     size_t n_remote = 0;
     struct arena mem;
@@ -41,7 +53,7 @@ bool txn_is_scattered(struct txn *t, struct key_span keys, int mode, size_t leas
         struct route route;
 
         next.end = keys.end;
-        route = route_fetch_find(t->s, next, 0, &how, &mem);
+        route = find_route(t, next, &mem);
         n_remote += txn_is_remote(t, next.start, mode);
         if (n_remote == least || route.group == 0 || !range_holds(&route.range, next.start) ||
             !key_end_below(route.range.end, keys.end))
