@@ -50,7 +50,7 @@ enum status txn_begin(struct txn_space *s, const struct txn_options *opts, struc
     t = xmalloc(sizeof *t);
     t->s = s;
     t->meter = (struct txn_meter){0};
-    t->n_calls = t->stale_group = t->home = 0;
+    t->n_calls = t->stale_group = t->home = t->last_called = 0;
     t->home_start = (struct buf){0};
     t->prefetch = NULL;
     t->held = NULL;
