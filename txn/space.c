@@ -431,6 +431,8 @@ static void make_metrics(struct txn_space *s)
         metrics_counter(m, "meridian_txn_begun_total", "Transactions started on this gateway.");
     s->m_remote = metrics_counter(m, "meridian_txn_remote_requests_total",
                                   "Requests sent to a leader on another node.");
+    s->m_change_calls = metrics_counter(m, "meridian_txn_change_requests_total",
+                                        "Messages that ask another node for a stream's changes.");
     s->m_recoveries = metrics_counter(
         m, "meridian_txn_commit_recoveries_total",
         "Attempts to finish a commit in several tablets whose gateway was silent or lost.");

@@ -114,7 +114,7 @@ struct txn_space {
     size_t n_releases;        /* those, and the ones that wait for an answer */
     struct op renew;          /* of the schema lease; in ops while it runs */
     bool renewing;
-    struct metric *m_served;
+    struct metric *m_served, *m_change_calls;
     struct metric *m_remote, *m_recoveries, *m_points, *m_retries, *m_begun, *m_unknown, *m_circles,
         *m_schema_left, *m_lanes, *m_commit_retries;
 };

@@ -45,7 +45,8 @@ struct change_reader {
     struct arena large; /* the rows of the last change, if they are large values */
     struct heap spans;  /* by head */
     struct async_group *group;
-    struct call_batch *batch; /* a reference */
+    /* References. A read needs the answers of all spans, and a wait ends with the first. */
+    struct call_batch *read_batch, *wait_batch;
     tstamp after, passed;
     int64_t round_at_mono; /* when a wait may send its next requests */
     int64_t ahead_ns;      /* the least time for which they may be parked */
@@ -68,7 +69,8 @@ struct change_reader *change_reader_open(struct txn_space *s, tstamp after)
     r->after = after;
     r->spans.less = precedes;
     r->group = async_group_new();
-    r->batch = call_batch_new(s, CALL_BATCH_FIRST);
+    r->read_batch = call_batch_new(s, CALL_BATCH_ALL);
+    r->wait_batch = call_batch_new(s, CALL_BATCH_FIRST);
     arena_init(&r->mem, 0);
     /* Only an arena with a budget is refused memory that the node lacks. This one is ample. */
     arena_init(&r->large, 4 * (size_t)LARGE_VALUE_MAX_BYTES);
@@ -141,7 +143,8 @@ void change_reader_close(struct change_reader *r)
     }
     heap_fini(&r->spans);
     async_group_unref(r->group);
-    call_batch_unref(r->batch);
+    call_batch_unref(r->read_batch);
+    call_batch_unref(r->wait_batch);
     arena_fini(&r->mem);
     arena_fini(&r->large);
     free(r);
@@ -154,7 +157,7 @@ static bool may_outwait(const struct span *p, tstamp want)
 }
 
 /* Requests the span's next changes. A request that might wait beyond `want` is replaced. */
-static void ask(struct change_reader *r, struct span *p, tstamp want)
+static void ask(struct change_reader *r, struct span *p, tstamp want, struct call_batch *batch)
 {
     size_t share = BUFFER_BYTES / r->spans.n;
     struct async_op *a = p->asked;
@@ -178,21 +181,21 @@ static void ask(struct change_reader *r, struct span *p, tstamp want)
     a->op.rq.background = true;
     async_group_add(r->group, a);
     if (r->spans.n > 1)
-        async_op_use_batch(a, r->batch);
+        async_op_use_batch(a, batch);
     async_op_start(a);
 }
 
 /* The requests between these two calls leave in one message for each node. */
-static void begin_requests(const struct change_reader *r)
+static void begin_requests(const struct change_reader *r, struct call_batch *batch)
 {
     if (r->spans.n > 1)
-        call_batch_hold(r->batch);
+        call_batch_hold(batch);
 }
 
-static void end_requests(const struct change_reader *r)
+static void end_requests(const struct change_reader *r, struct call_batch *batch)
 {
     if (r->spans.n > 1)
-        call_batch_release_later(r->batch);
+        call_batch_release_later(batch);
 }
 
 struct checks {
@@ -222,17 +225,17 @@ static void ask_all(struct change_reader *r, tstamp want)
 {
     struct checks checks = {0};
 
-    begin_requests(r);
+    begin_requests(r, r->read_batch);
     for (size_t i = 0; i < r->spans.n; i++) {
         struct span *p = r->spans.items[i];
 
         if (p->has_change || p->head.at.ts > want || p->check != NULL)
             continue;
         if (p->checked >= want || !may_outwait(p, want) || !add_to_check(r, p, &checks))
-            ask(r, p, want);
+            ask(r, p, want, r->read_batch);
         p->checked = want;
     }
-    end_requests(r);
+    end_requests(r, r->read_batch);
     for (size_t i = 0; i < checks.n; i++) {
         quiet_check_start(checks.items[i]);
         quiet_check_unref(checks.items[i]);
@@ -444,11 +447,11 @@ enum status change_reader_poll(struct change_reader *r, tstamp want, tstamp *out
     if (due && now < r->round_at_mono) {
         *out_pause_ns = r->round_at_mono - now;
     } else if (due) {
-        begin_requests(r);
+        begin_requests(r, r->wait_batch);
         for (size_t i = 0; i < r->spans.n; i++)
             if (is_unasked(r->spans.items[i], want))
-                ask(r, r->spans.items[i], want);
-        end_requests(r);
+                ask(r, r->spans.items[i], want, r->wait_batch);
+        end_requests(r, r->wait_batch);
         r->round_at_mono =
             now + (IDLE_ROUND_US + (int64_t)r->spans.n * IDLE_ROUND_SPAN_US) * NS_PER_US;
     }

@@ -122,8 +122,8 @@ static void end_call(struct call *c, enum status st, struct bytes answer, const 
     buf_fini(&c->request);
 }
 
-/* The requests that follow from the answers leave together, because the task is queued after the
- * operations that the answers wake. */
+/* The requests that follow from the answers leave together, because the operations that the answers
+ * wake hold the batch (op_hold_batch). */
 static void on_reply(void *arg, enum status st, struct bytes reply, const struct err *err)
 {
     struct message *m = arg;
@@ -165,6 +165,7 @@ static void send_call(struct txn_space *s, node_id node, struct bytes payload, b
 void call_send(struct txn_space *s, node_id node, struct bytes payload, int64_t deadline_mono_ns,
                struct rpc_done done)
 {
+    metric_add(s->m_change_calls, wire_is_kind(payload, REQUEST_CHANGES));
     send_call(s, node, payload, false, deadline_mono_ns, done);
 }
 
@@ -187,6 +188,7 @@ static void send_message(struct call_batch *b, const struct call *calls, size_t 
         if (calls[i].deadline_mono_ns > deadline)
             deadline = calls[i].deadline_mono_ns;
     }
+    metric_add(b->s->m_change_calls, wire_is_kind(buf_bytes(&calls[0].request), REQUEST_CHANGES));
     send_call(b->s, calls[0].node, buf_bytes(&payload), large_reply,
               deadline + CALL_BATCH_START_MS * (int64_t)NS_PER_MS, (struct rpc_done){on_reply, m});
     buf_fini(&payload);

@@ -39,7 +39,7 @@ void call_batch_unref(struct call_batch *b); /* NULL is fine */
  * Others leave as soon as the node's pool has run the tasks that were queued before. */
 void call_batch_hold(struct call_batch *b);
 void call_batch_release(struct call_batch *b);
-/* Releases a hold so that the operations that are queued on the pool can still add theirs. */
+/* Releases a hold, and leaves the sending to the node's pool. */
 void call_batch_release_later(struct call_batch *b);
 /* Does what call_send() does. The deadline may be extended. Requests that expect a large answer go
  * by the bulk channel when they share a message. */

@@ -812,6 +812,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->told = (struct txn_told){0};
     op->pass = NULL;
     op->batch = NULL;
+    atomic_store_explicit(&op->n_batch_holds, 0, memory_order_relaxed);
     op->may_yield = op->hands_back = op->handed_back = false;
     op->phase = OP_TRY;
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
@@ -896,11 +897,14 @@ static bool run_async(struct task *j)
 {
     struct op *op = (struct op *)j;
     struct txn_space *s = op->s;
+    const unsigned n_holds = atomic_exchange(&op->n_batch_holds, 0);
 
     while (step(op))
         ;
     if (op->phase != OP_OVER)
         tell_wait(op);
+    /* A hold that came during this run is followed by a kick, unless the operation is over. */
+    op_release_batch(op, n_holds + (op->phase == OP_OVER ? op->n_batch_holds : 0));
     /* A decision that has met a hand-over holds its locks until it is sent again. */
     if (op->phase == OP_PAUSED && op->pause_ns <= (int64_t)ALARM_MAX_US * NS_PER_US)
         space_alarm(s, op->due);
@@ -925,6 +929,8 @@ static void start(struct op *op, bool here)
     op->alone_since = space_mono(op->s);
     task_init(&op->task, s->pool, run_async);
     op_trace_start(op);
+    if (!here)
+        op_hold_batch(op);
     op_lists_add(&s->ops, op, here);
     if (here)
         task_run(&op->task);

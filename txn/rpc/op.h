@@ -54,6 +54,7 @@ struct op {
     struct op_trace trace;
     /* The operation's own, as what follows. */
     bool handed_back;
+    _Atomic unsigned n_batch_holds; /* of op_hold_batch(), which its next run releases */
     enum op_phase phase;
     bool in_doubt; /* a commit left, and its answer was lost */
     group_id

@@ -1,5 +1,6 @@
 #include "txn/rpc/op_call.h"
 
+#include "base/mutant.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/op_reply.h"
 #include "txn/rpc/wire.h"
@@ -89,4 +90,18 @@ void op_call(struct op *op, node_id node)
         call_send(op->s, node, buf_bytes(&b), deadline, done);
     op->rq.commit.fresh = false; /* it may have been sent */
     buf_fini(&b);
+}
+
+void op_hold_batch(struct op *op)
+{
+    if (op->batch == NULL || MUTATED(batch_leaves_without_queued))
+        return;
+    call_batch_hold(op->batch);
+    op->n_batch_holds++;
+}
+
+void op_release_batch(struct op *op, unsigned n)
+{
+    while (n-- > 0)
+        call_batch_release(op->batch);
 }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "txn/rpc/op_call.h"
 #include "txn/space_int.h"
 
 struct op_reply *op_reply_new(struct op *op, bool here)
@@ -75,6 +76,8 @@ static void finish_reply(struct op_reply *r, enum status st, const struct err *e
     r->ends_pass = st == ST_OK && r->told.fn != NULL && r->pass.until != 0;
     if (r->told.fn != NULL)
         r->told.fn(r->told.arg, st == ST_OK);
+    if (r->op != NULL && !r->here)
+        op_hold_batch(r->op);
     atomic_store(&r->finished, true); /* whoever sees it knows that nobody is being told any more */
     if (r->op != NULL)
         task_kick(&r->op->task); /* under the lock: the operation is gone after op_reply_drop */

@@ -108,6 +108,11 @@ bool pool_step(struct pool *p)
     return j != NULL;
 }
 
+unsigned pool_threads(const struct pool *p)
+{
+    return p->n_threads;
+}
+
 bool pool_is_idle(struct pool *p)
 {
     for (unsigned i = 0; i < p->n_queues; i++)

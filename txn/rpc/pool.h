@@ -34,6 +34,7 @@ void pool_stop(struct pool *p);
 void pool_free(struct pool *p); /* stopped; NULL is fine */
 /* Runs one task that waits for a thread. False: none does. */
 bool pool_step(struct pool *p);
+unsigned pool_threads(const struct pool *p);
 bool pool_is_idle(struct pool *p); /* no task waits for a thread */
 
 void task_init(struct task *j, struct pool *p, bool (*run)(struct task *j));

@@ -520,10 +520,88 @@ static void commit_in_too_many_tablets_is_refused(void **state)
     assert_string_equal(err.sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED);
 }
 
+struct blocker {
+    struct task task; /* first */
+    _Atomic bool runs, may_end;
+};
+
+static bool block_thread(struct task *task)
+{
+    struct blocker *b = (struct blocker *)task;
+
+    b->runs = true;
+    while (!b->may_end)
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    b->runs = false;
+    return true;
+}
+
+struct busy_pool {
+    struct blocker all[SPACE_THREADS_MAX];
+    size_t n_wanted;
+};
+
+static bool blockers_run(void *arg)
+{
+    const struct busy_pool *b = arg;
+    size_t n = 0;
+
+    for (size_t i = 0; i < SPACE_THREADS_MAX; i++)
+        n += b->all[i].runs;
+    return n == b->n_wanted;
+}
+
+static struct async_op *ask_changes(const char *key, struct call_batch *batch)
+{
+    struct async_op *a = async_op_new();
+
+    op_init(&a->op, gateway(), REQUEST_CHANGES, &a->mem);
+    a->op.rq.start = bytes_str(key);
+    a->op.rq.end = user_keys.end;
+    a->op.rq.limit = REQUEST_SLICE_BYTES;
+    a->op.rq.t = a->op.rq.changes.want = tt_now(gateway()->o.tt).earliest;
+    async_op_use_batch(a, batch);
+    return a;
+}
+
+static void batch_waits_for_a_queued_operation(void **state)
+{
+    static struct busy_pool blockers;
+    struct call_batch *batch = call_batch_new(gateway(), CALL_BATCH_ALL);
+    struct async_op *queued = ask_changes("a", batch), *started = ask_changes("b", batch);
+    const int64_t before = metric_get(gateway()->m_change_calls);
+    const size_t n_threads = pool_threads(gateway()->pool);
+    int64_t sent_early;
+
+    (void)state;
+    for (size_t i = 0; i < n_threads; i++) {
+        task_init(&blockers.all[i].task, gateway()->pool, block_thread);
+        task_kick(&blockers.all[i].task);
+    }
+    blockers.n_wanted = n_threads;
+    world_wait(blockers_run, &blockers, "all threads of the pool are busy");
+    call_batch_hold(batch);
+    async_op_start(queued);
+    async_op_start_here(started);
+    call_batch_release(batch);
+    sent_early = metric_get(gateway()->m_change_calls) - before;
+    for (size_t i = 0; i < n_threads; i++)
+        blockers.all[i].may_end = true;
+    while (!queued->ended || !started->ended)
+        mono_sleep_until(mono_now() + NS_PER_MS);
+    assert_int_equal(sent_early, 0);
+    assert_int_equal(queued->op.st, ST_OK);
+    assert_int_equal(started->op.st, ST_OK);
+    async_op_free(queued);
+    async_op_free(started);
+    call_batch_unref(batch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tablets_share_a_message),
+        cmocka_unit_test(batch_waits_for_a_queued_operation),
         cmocka_unit_test(size_counts_each_row_once),
         cmocka_unit_test(unknown_splits_leave_no_gap),
         cmocka_unit_test(unknown_merge_lists_a_tablet_once),
