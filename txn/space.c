@@ -167,10 +167,8 @@ static bool idle(struct txn_space *s)
 {
     bool none;
 
-    pthread_mutex_lock(&s->mu);
     /* A release whose call is out may have to be sent again, to one node after the other. */
     none = s->ops.n == 0 && s->n_releases == 0 && s->decided == NULL;
-    pthread_mutex_unlock(&s->mu);
     none = none && s->start_notice.complete && !has_open(s) && !atomic_load(&s->gate.used) &&
            atomic_load(&s->tables.n_barriers) == 0 && service_idle(&s->service);
     if (none) /* each tick marks the leaders that are not idle */
@@ -568,6 +566,15 @@ void txn_space_stop(struct txn_space *s)
         pool_stop(s->lane_pool);
         pool_stop(s->reducer_pool);
     }
+}
+
+void space_work_ended(struct txn_space *s)
+{
+    if (!atomic_load(&s->stopped))
+        return;
+    pthread_mutex_lock(&s->mu);
+    pthread_cond_broadcast(&s->wake);
+    pthread_mutex_unlock(&s->mu);
 }
 
 /* Asynchronous operations end by themselves: the store and rpc have stopped, so that all have their answers. */

@@ -105,13 +105,14 @@ struct txn_space {
     /* By the group's number; two that share a place take turns. Each has a mutex, lock 3. */
     struct nearest nearest[SPACE_NEAREST];
     pthread_mutex_t nearest_mu[SPACE_NEAREST];
-    pthread_mutex_t mu; /* lock 3; guards what follows */
+    _Atomic size_t
+        n_many; /* commits over several groups, also those that their transaction has left */
+    struct many *_Atomic decided; /* ... whose parts may be forgotten, from the next tick on */
+    _Atomic size_t n_releases;    /* that wait for an answer, or to be sent again */
+    pthread_mutex_t mu;           /* lock 3; guards what follows */
     pthread_cond_t wake;
-    size_t n_many; /* commits over several groups, also those that their transaction has left */
-    struct many *recoveries;  /* ... that this node is finishing for their gateways (T15) */
-    struct many *decided;     /* ... whose parts may be forgotten, from the next tick on */
+    struct many *recoveries;  /* commits that this node is finishing for their gateways (T15) */
     struct release *releases; /* owned; to be sent again */
-    size_t n_releases;        /* those, and the ones that wait for an answer */
     struct op renew;          /* of the schema lease; in ops while it runs */
     bool renewing;
     struct metric *m_served, *m_change_calls;
@@ -368,6 +369,8 @@ bool space_may_take(const struct txn_space *s, const struct leader *l, const str
 /* Who is to answer the request here; NULL: nobody is, and *out_where is what is known. Its bytes are good until mem's end. */
 struct leader *space_find(struct txn_space *s, const struct request *rq, struct arena *mem,
                           struct route *out_where);
+/* Call it after lowering a count of work that txn_space_close() waits for. */
+void space_work_ended(struct txn_space *s);
 struct txn_id space_new_id(struct txn_space *s, tstamp start);
 enum status space_now(struct txn_space *s, tstamp *out_latest, struct err *err) MRD_CHECKED;
 

@@ -101,6 +101,8 @@ struct txn_space_options {
     struct load_options load;
     /* Memory for own writes that a transaction may have; the rest goes to the engine (wbuf.h). 0: 4 MiB */
     size_t writes_memory;
+    /* In a commit with more participants, only the first lists them all (T51). 0: 64 */
+    size_t listed_parts_max;
     /* The simulator: no threads and no rpc, see txn_step.h; NULL. */
     const struct txn_hand *hand;
 };

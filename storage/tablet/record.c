@@ -52,14 +52,35 @@ void record_put_anchors(struct buf *out, const struct bytes *keys, size_t n)
         buf_put_bytes(out, keys[i]);
 }
 
+/* A whole list begins with its length, which is never zero. */
+void record_put_short_anchors(struct buf *out, size_t n, struct bytes first, struct bytes other)
+{
+    buf_put_varint(out, 0);
+    buf_put_varint(out, n);
+    buf_put_bytes(out, first);
+    buf_put_bytes(out, other);
+}
+
+bool record_anchors_are_short(struct bytes anchors)
+{
+    return anchors.len > 0 && anchors.ptr[0] == 0;
+}
+
+static uint64_t read_n_anchors(struct rd *r)
+{
+    uint64_t n = rd_varint(r);
+
+    return n != 0 ? n : rd_varint(r);
+}
+
 bool record_anchors_are_good(struct bytes anchors)
 {
     struct rd r = rd_of(anchors);
-    uint64_t n = rd_varint(&r);
+    uint64_t n = read_n_anchors(&r), n_keys = record_anchors_are_short(anchors) ? 2 : n;
 
-    if (n == 0 || n > RECORD_PARTS_MAX)
+    if (n == 0 || n < n_keys || n > RECORD_PARTS_MAX)
         return false;
-    for (uint64_t i = 0; i < n && !r.bad; i++)
+    for (uint64_t i = 0; i < n_keys && !r.bad; i++)
         (void)rd_bytes(&r);
     return !r.bad && rd_left(&r) == 0;
 }
@@ -68,14 +89,23 @@ size_t record_n_anchors(struct bytes anchors)
 {
     struct rd r = rd_of(anchors);
 
-    return (size_t)rd_varint(&r);
+    return (size_t)read_n_anchors(&r);
+}
+
+struct rd record_anchor_keys(struct bytes anchors)
+{
+    struct rd r = rd_of(anchors);
+
+    (void)read_n_anchors(&r);
+    return r;
 }
 
 struct bytes record_anchor(struct bytes anchors, size_t i)
 {
-    struct rd r = rd_of(anchors);
+    struct rd r = record_anchor_keys(anchors);
 
-    (void)rd_varint(&r);
+    if (i > 1 && record_anchors_are_short(anchors))
+        i = 1;
     while (i-- > 0)
         (void)rd_bytes(&r);
     return rd_bytes(&r);
@@ -403,7 +433,9 @@ static bool get_body(struct rd *r, uint8_t kind, struct arena *mem, struct recor
         rec->alias = get_id(r);
         rec->until = (tstamp)rd_u64(r);
         return get_flags(r, rec) && record_anchors_are_good(rec->anchors) &&
-               rec->part < record_n_anchors(rec->anchors) && get_writes(r, mem, rec);
+               rec->part < record_n_anchors(rec->anchors) &&
+               (rec->part > 0 || !record_anchors_are_short(rec->anchors)) &&
+               get_writes(r, mem, rec);
     case RECORD_DECIDE:
         get_part(r, rec);
         rec->ts_arg = (tstamp)rd_u64(r);

@@ -94,9 +94,15 @@ struct record {
 enum { RECORD_PARTS_MAX = 1024 };
 /* Anchors as bytes, and back. */
 void record_put_anchors(struct buf *out, const struct bytes *keys, size_t n);
+/* The short form (T51) has the number of participants, the first anchor and one other, which
+ * record_anchor() returns for every participant but the first. It needs FEATURE_SHORT_ANCHORS. */
+void record_put_short_anchors(struct buf *out, size_t n, struct bytes first, struct bytes other);
+bool record_anchors_are_short(struct bytes anchors);
 bool record_anchors_are_good(struct bytes anchors);
 size_t record_n_anchors(struct bytes anchors);
 struct bytes record_anchor(struct bytes anchors, size_t i);
+/* Returns a reader of the keys, for rd_bytes(). */
+struct rd record_anchor_keys(struct bytes anchors);
 /* The nodes of a group as bytes: varint count, then u32 each. */
 void record_put_members(struct buf *out, const node_id *nodes, size_t n);
 

@@ -377,6 +377,7 @@ void space_start(struct world *w, struct sim_node *n)
                                   .load = {.every = 3, .window_ns = LOAD_WINDOW_NS},
                                   .writes_memory =
                                       n->id % 2 == 0 ? 0 : 500, /* bytes: spills a few rows */
+                                  .listed_parts_max = n->id % 2,
                                   .hand = &n->txn_hand};
     struct group *g = node_group(n);
     struct err err;

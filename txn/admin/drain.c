@@ -10,12 +10,7 @@ enum { POLL_MS = 2, RELEASE_WAIT_MS = 100, RELEASE_REPEAT_MS = 20 };
 
 static bool is_drained(struct txn_space *s)
 {
-    bool drained;
-
-    pthread_mutex_lock(&s->mu);
-    drained = s->n_many == 0 && s->n_releases == 0;
-    pthread_mutex_unlock(&s->mu);
-    return drained;
+    return s->n_many == 0 && s->n_releases == 0;
 }
 
 bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns)

@@ -41,15 +41,12 @@ static void many_free(struct many *m)
     struct txn_space *s = m->s;
 
     unlist_recovery(m);
-    for (size_t i = 0; i < m->n_legs; i++)
-        free(m->legs[i]);
+    many_drop_legs(m);
     free(m->legs);
     buf_fini(&m->anchors);
     free(m);
-    pthread_mutex_lock(&s->mu);
     s->n_many--;
-    pthread_cond_broadcast(&s->wake);
-    pthread_mutex_unlock(&s->mu);
+    space_work_ended(s);
 }
 
 static struct many *many_new(struct txn_space *s)
@@ -58,9 +55,7 @@ static struct many *many_new(struct txn_space *s)
 
     m->s = s;
     m->until = TSTAMP_MAX;
-    pthread_mutex_lock(&s->mu);
     s->n_many++;
-    pthread_mutex_unlock(&s->mu);
     return m;
 }
 
@@ -110,6 +105,7 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
         [KNOWN] = REQUEST_KNOWN,     [KNOWN_AT_HOME] = REQUEST_KNOWN, [REVOKE] = REQUEST_COMMIT};
     struct txn *t = m->t;
     struct op *op = &g->op;
+    const struct buf *anchors = g->short_anchors.len > 0 ? &g->short_anchors : &m->anchors;
 
     if (t != NULL && m->phase <= PREPARE)
         txn_op_init(t, op, kinds[m->phase], 0);
@@ -121,7 +117,7 @@ static void begin_leg(struct many *m, struct leg *g, uint32_t part)
         (struct leader_part){.id = m->id,
                              .part = part,
                              .since = m->since,
-                             .anchors = buf_bytes(&m->anchors),
+                             .anchors = buf_bytes(anchors),
                              .alias = t != NULL && part == m->home ? t->id : (struct txn_id){0},
                              .s = m->s_end,
                              .haste = t != NULL ? PART_SENT : m->haste};
@@ -174,8 +170,9 @@ static void check_phase(const struct many *m, enum phase phase, size_t end)
     ASSERT(end <= m->n_legs);
     ASSERT(phase > PREPARE || m->t != NULL);                 /* recovery never prepares */
     ASSERT(phase < DECIDE || m->t == NULL || m->s_end == 0); /* a commit is reported before */
-    ASSERT(phase > FATE || m->s_end == 0);  /* nothing is asked after a commit decision */
-    ASSERT(phase < KNOWN || m->s_end != 0); /* only commits are forgotten explicitly */
+    ASSERT(phase > FATE || m->s_end == 0);      /* nothing is asked after a commit decision */
+    ASSERT(phase < KNOWN || m->s_end != 0);     /* only commits are forgotten explicitly */
+    ASSERT(phase < KNOWN || m->sole_part == 0); /* T51: it has not told all participants */
     ASSERT(phase != REVOKE || (m->t->schema && end == 1));
     ASSERT(phase != COMMIT || m->n_writers == 1);
     ASSERT(phase != PREPARE || m->n_writers > 1);
@@ -190,7 +187,7 @@ static void run_legs(struct many *m, enum phase phase, size_t first, size_t end)
     for (size_t i = 0; i < m->n_legs; i++)
         m->legs[i]->runs = i >= first && i < end;
     for (size_t i = first; i < end; i++)
-        begin_leg(m, m->legs[i], (uint32_t)i);
+        begin_leg(m, m->legs[i], i > 0 && m->sole_part != 0 ? m->sole_part : (uint32_t)i);
     for (size_t i = first; i < end; i++)
         op_start_here(&m->legs[i]->op);
     store_rouse(m->s->o.store);
@@ -474,33 +471,36 @@ static void after_fate(struct many *m)
     send_decision(m);
 }
 
+/* T51: while the first participant is prepared, it is for that one to ask the others. */
+static void after_first_fate(struct many *m)
+{
+    const struct leg *first = m->legs[0];
+
+    if (first->st != ST_OK ||
+        (first->fate.state == XACT_PREPARED && !MUTATED(prepared_first_means_aborted))) {
+        many_free(m);
+        return;
+    }
+    m->s_end = first->fate.state == XACT_COMMITTED ? first->fate.ts : 0;
+    run_legs(m, DECIDE, 1, 2);
+}
+
 /* What is forgotten costs syncs as well: so all that have ended since the last tick are forgotten together. */
 static void forget_later(struct many *m)
 {
     struct txn_space *s = m->s;
-    bool stopped;
 
     unlist_recovery(m);
-    pthread_mutex_lock(&s->mu);
-    stopped = atomic_load(&s->stopped);
-    if (!stopped) {
-        m->next = s->decided;
-        s->decided = m;
-    }
-    pthread_mutex_unlock(&s->mu);
-    if (stopped)
-        many_free(m);
+    m->next = s->decided;
+    while (!atomic_compare_exchange_weak(&s->decided, &m->next, m))
+        ;
+    if (atomic_load(&s->stopped)) /* no tick follows */
+        many_forsake(s);
 }
 
 static struct many *take_decided(struct txn_space *s)
 {
-    struct many *all;
-
-    pthread_mutex_lock(&s->mu);
-    all = s->decided;
-    s->decided = NULL;
-    pthread_mutex_unlock(&s->mu);
-    return all;
+    return atomic_exchange(&s->decided, NULL);
 }
 
 void many_forsake(struct txn_space *s)
@@ -547,12 +547,15 @@ static void next_phase(struct many *m)
         after_prepare(m);
         return;
     case FATE:
-        after_fate(m);
+        if (m->sole_part != 0)
+            after_first_fate(m);
+        else
+            after_fate(m);
         return;
     case DECIDE:
         if (m->t != NULL)
             tell_decision(m);
-        if (failed == NULL && m->s_end != 0) {
+        if (failed == NULL && m->s_end != 0 && m->sole_part == 0) {
             forget_later(m);
             return;
         }
@@ -605,7 +608,8 @@ static bool list_recovery(struct many *m)
 
     pthread_mutex_lock(&s->mu);
     other = s->recoveries;
-    while (other != NULL && !(txn_id_eq(other->id, m->id) && other->haste >= m->haste))
+    while (other != NULL && !(txn_id_eq(other->id, m->id) && other->haste >= m->haste &&
+                              (other->sole_part == 0 || other->sole_part == m->sole_part)))
         other = other->next;
     m->is_listed = other == NULL;
     if (m->is_listed) {
@@ -623,17 +627,15 @@ static void look_after(struct txn_space *s, const struct leader_part *p, tstamp 
     m->id = p->id;
     m->since = p->since;
     m->haste = p->haste;
+    m->sole_part = record_anchors_are_short(p->anchors) ? p->part : 0;
     if (!list_recovery(m)) {
         many_free(m);
         return;
     }
-    metric_add(s->m_recoveries, 1);
+    metric_add(s->m_recoveries, m->sole_part == 0);
     m->s_end = ended;
-    buf_put(&m->anchors, p->anchors.ptr, p->anchors.len);
-    m->n_writers = record_n_anchors(p->anchors);
-    for (size_t i = 0; i < m->n_writers; i++)
-        (void)many_add_leg(m, 0);
-    run_legs(m, ended == 0 ? FATE : DECIDE, 0, m->n_writers);
+    many_plan_recovery(m, p);
+    run_legs(m, ended == 0 ? FATE : DECIDE, 0, m->sole_part != 0 ? 1 : m->n_writers);
 }
 
 static void look_at(struct txn_space *s, struct leader *l, int64_t mono_ns)

@@ -4,6 +4,9 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "txn/admin/version.h"
+
+enum { LISTED_PARTS_MAX = 64 };
 
 struct leg *many_add_leg(struct many *m, group_id group)
 {
@@ -17,6 +20,38 @@ struct leg *many_add_leg(struct many *m, group_id group)
     }
     m->legs[m->n_legs++] = g;
     return g;
+}
+
+void many_drop_legs(struct many *m)
+{
+    for (size_t i = 0; i < m->n_legs; i++) {
+        buf_fini(&m->legs[i]->short_anchors);
+        free(m->legs[i]);
+    }
+    m->n_legs = 0;
+}
+
+/* T51: with the whole list in every request and log, the cost would grow with its square. */
+static void shorten_anchors(struct many *m)
+{
+    const size_t max = m->s->o.listed_parts_max != 0 ? m->s->o.listed_parts_max : LISTED_PARTS_MAX;
+    struct rd keys = record_anchor_keys(buf_bytes(&m->anchors));
+    const struct bytes first = rd_bytes(&keys);
+
+    if (m->n_writers <= max || !version_allows(txn_cluster_version(m->s), FEATURE_SHORT_ANCHORS))
+        return;
+    for (size_t i = 1; i < m->n_writers; i++)
+        record_put_short_anchors(&m->legs[i]->short_anchors, m->n_writers, first, rd_bytes(&keys));
+}
+
+void many_plan_recovery(struct many *m, const struct leader_part *p)
+{
+    buf_put(&m->anchors, p->anchors.ptr, p->anchors.len);
+    m->n_writers = m->sole_part != 0 ? 2 : record_n_anchors(p->anchors);
+    for (size_t i = 0; i < m->n_writers; i++)
+        (void)many_add_leg(m, 0);
+    if (m->sole_part == 0)
+        shorten_anchors(m);
 }
 
 static int by_anchor(const void *a, const void *b)
@@ -112,9 +147,7 @@ static void plan_neighbors(struct many *m)
 
 void many_plan(struct many *m)
 {
-    for (size_t i = 0; i < m->n_legs; i++)
-        free(m->legs[i]);
-    m->n_legs = 0;
+    many_drop_legs(m);
     if (m->t->n_ahead > 0)
         plan_ahead(m);
     else
@@ -156,5 +189,6 @@ void many_plan(struct many *m)
             keys[i] = m->legs[i]->anchor;
         record_put_anchors(&m->anchors, keys, m->n_writers);
         free(keys);
+        shorten_anchors(m);
     }
 }

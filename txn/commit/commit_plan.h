@@ -23,6 +23,7 @@ struct leg {
     struct record_ahead ahead; /* in place of these: they have gone before */
     struct bytes anchor;       /* a key that it writes; none: it was only read */
     struct bytes neighbor;     /* the anchor of a writer without locks in the next tablet, if any */
+    struct buf short_anchors;  /* for its requests (T51); empty: they carry the whole list */
     bool ended;                /* COMMIT, PREPARE: what it locked ends by the part's own name */
     bool runs;                 /* in this phase */
     enum status st;            /* of this phase */
@@ -50,6 +51,9 @@ struct many {
     enum part_haste haste; /* t NULL */
     tstamp s_end;          /* its timestamp; 0: it is not committed */
     struct buf anchors;
+    /* Not 0: a recovery of only this participant, which has short anchors (T51). Its two legs are the
+     * first participant and this one. */
+    uint32_t sole_part;
     size_t n_writers;
     size_t home;       /* the writer that stores the id that the client knows (T46) */
     size_t n_asked;    /* ... of which so many have been asked to prepare */
@@ -58,6 +62,9 @@ struct many {
 };
 
 struct leg *many_add_leg(struct many *m, group_id group);
+void many_drop_legs(struct many *m);
+/* Makes the legs for the recovery of a participant. */
+void many_plan_recovery(struct many *m, const struct leader_part *p);
 /* Replaces the participants by those that the transaction's writes, locks and routes now give. */
 void many_plan(struct many *m);
 

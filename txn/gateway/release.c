@@ -17,26 +17,39 @@ struct release {
     struct release *next; /* in space.releases, waiting to be sent again */
 };
 
-static void on_answer(void *arg, enum status st, struct bytes payload, const struct err *err)
+static void release_free(struct release *r)
 {
-    struct release *r = arg;
     struct txn_space *s = r->s;
-    bool over = st == ST_OK || space_mono(s) >= r->until_mono;
 
-    (void)payload;
-    (void)err; /* the connection was lost, or the answer: either way it is said again */
+    free(r);
+    s->n_releases--;
+    space_work_ended(s);
+}
+
+/* Returns false if the space has stopped. */
+static bool keep_for_next_tick(struct release *r)
+{
+    struct txn_space *s = r->s;
+    bool keeps;
+
     pthread_mutex_lock(&s->mu);
-    over |= atomic_load(&s->stopped);
-    if (over) {
-        s->n_releases--;
-        pthread_cond_broadcast(&s->wake);
-    } else {
+    keeps = !atomic_load(&s->stopped);
+    if (keeps) {
         r->next = s->releases;
         s->releases = r;
     }
     pthread_mutex_unlock(&s->mu);
-    if (over)
-        free(r);
+    return keeps;
+}
+
+static void on_answer(void *arg, enum status st, struct bytes payload, const struct err *err)
+{
+    struct release *r = arg;
+
+    (void)payload;
+    (void)err; /* the connection was lost, or the answer: either way it is said again */
+    if (st == ST_OK || space_mono(r->s) >= r->until_mono || !keep_for_next_tick(r))
+        release_free(r);
 }
 
 bool space_release_here(struct txn_space *s, group_id group, struct txn_id id)
@@ -75,16 +88,8 @@ static void send(struct release *r)
 
 void space_release(struct txn_space *s, node_id node, group_id group, struct txn_id id)
 {
-    struct release *r;
-    bool stopped;
+    struct release *r = xmalloc(sizeof *r);
 
-    pthread_mutex_lock(&s->mu);
-    stopped = atomic_load(&s->stopped);
-    s->n_releases += !stopped;
-    pthread_mutex_unlock(&s->mu);
-    if (stopped)
-        return;
-    r = xmalloc(sizeof *r);
     *r = (struct release){
         .s = s,
         .node = node,
@@ -92,7 +97,11 @@ void space_release(struct txn_space *s, node_id node, group_id group, struct txn
         .id = id,
         .until_mono = space_mono(s) + TXN_IDLE_TIMEOUT_S * (int64_t)NS_PER_S,
     };
-    send(r);
+    s->n_releases++; /* first, so that a thread that closes the space waits for it */
+    if (atomic_load(&s->stopped))
+        release_free(r);
+    else
+        send(r);
 }
 
 static struct release *take_all(struct txn_space *s)
@@ -116,15 +125,8 @@ void space_release_again(struct txn_space *s)
 
 void space_drop_releases(struct txn_space *s)
 {
-    struct release *all = take_all(s);
-    size_t n = 0;
-
-    for (struct release *r = all, *next; r != NULL; r = next) {
+    for (struct release *r = take_all(s), *next; r != NULL; r = next) {
         next = r->next;
-        free(r);
-        n++;
+        release_free(r);
     }
-    pthread_mutex_lock(&s->mu);
-    s->n_releases -= n;
-    pthread_mutex_unlock(&s->mu);
 }

@@ -262,7 +262,7 @@ enum status leader_scan_at(struct leader *l, const struct leader_scan *scan, tst
 
 /*
  * Commits over several groups (txn/README.md, T12 to T16). Each writer among them is a part, named by an anchor key: `anchors` has those of all
- * parts (record_anchor), always the same for one id.
+ * parts (record_anchor), always the same for one id, or their short form (T51).
  */
 enum part_haste {
     PART_MAY_COME, /* its PREPARE may still be on its way */

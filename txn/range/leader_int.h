@@ -104,6 +104,7 @@ struct lcommit {
     int64_t asked_mono; /* when somebody last looked after it */
     int64_t width_ms;   /* the extra silence that its number of participants allows */
     bool orphaned;      /* its gateway has been lost since then */
+    bool hinders;       /* an older transaction waits for a participant with short anchors */
     tstamp
         decided; /* PREPARE: it is committed, with that timestamp, and has handed its locks on; 0: that is not known */
     void (*prepared)(void *arg, const struct leader_fate *fate);

@@ -626,6 +626,16 @@ static bool may_come_locked(struct leader *l, const struct leader_part *p, tstam
     return p->haste == PART_MAY_COME || !waits_for_locks_locked(l, p);
 }
 
+/* T51: a participant with short anchors cannot hasten the recovery itself. */
+static void pass_on_haste_locked(struct leader *l, const struct leader_part *p)
+{
+    struct lcommit *c = find_part(l, p, RECORD_PREPARE);
+
+    if (c != NULL && p->part == 0 && p->haste == PART_HINDERS &&
+        record_anchors_are_short(p->anchors) && !MUTATED(haste_not_passed_on))
+        c->hinders = true;
+}
+
 /* ST_NOTFOUND: look again later. */
 static enum status fate_locked(struct leader *l, const struct leader_part *p, struct leader_wait *w,
                                struct leader_fate *out, struct err *err)
@@ -635,6 +645,7 @@ static enum status fate_locked(struct leader *l, const struct leader_part *p, st
     enum status st;
 
     TRY(leader_leading_locked(l, err));
+    pass_on_haste_locked(l, p);
     if (tablet_xact(tablet_of(l), p->id, p->part, NULL, &x) == ST_OK) {
         st = answer_fate(l, &x, w, out, err);
         goto out;
@@ -771,12 +782,12 @@ size_t leader_silent(struct leader *l, int64_t mono_ns, size_t n_max, struct are
 
         if (c->kind != RECORD_PREPARE || !c->applied || c->ended || silent_ms < HINDERS_MS)
             continue;
-        hinders = hinders_locked(l, c);
+        hinders = c->hinders || hinders_locked(l, c);
         if ((silent_ms < SILENT_MS + c->width_ms && !hinders && !c->orphaned) ||
             tablet_xact(tablet_of(l), c->part_node.id, c->part, mem, &x) != ST_OK)
             continue;
         c->asked_mono = mono_ns;
-        c->orphaned = false;
+        c->orphaned = c->hinders = false;
         out[n++] = (struct leader_part){.id = x.id,
                                         .part = x.part,
                                         .since = x.since,

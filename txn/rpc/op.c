@@ -912,11 +912,8 @@ static bool run_async(struct task *j)
         space_alarm(s, op->waits_since + op->lock_timeout_ns);
     if (op->phase != OP_OVER)
         return false;
-    if (op_lists_remove(&s->ops, op) && atomic_load(&s->stopped)) { /* the closing thread waits */
-        pthread_mutex_lock(&s->mu);
-        pthread_cond_broadcast(&s->wake);
-        pthread_mutex_unlock(&s->mu);
-    }
+    if (op_lists_remove(&s->ops, op))
+        space_work_ended(s);
     op_trace_finish(op);
     op->finished(op, op->st, &op->err);
     return true;
