@@ -12,6 +12,7 @@
 #include "txn/commit/commit_many.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/carried.h"
+#include "txn/gateway/near.h"
 #include "txn/rpc/wire.h"
 #include "txn/space_int.h"
 
@@ -25,8 +26,11 @@ static void on_renewed(struct op *op, enum status st, struct err *err)
     struct txn_space *s = op->s;
 
     (void)err; /* a statement that needs the lease asks itself, and says what is wrong */
-    if (st == ST_OK)
+    if (st == ST_OK) {
         (void)gate_put(&s->gate, &op->a.lease); /* called back: nobody may use it */
+        /* After a schema change the next statement reads the catalog. */
+        space_ready_replica(s, s->system, leader_schema_key(), op->a.lease.from);
+    }
     op_fini(op);
     pthread_mutex_lock(&s->mu);
     s->renewing = false;

@@ -156,15 +156,21 @@ void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum tx
         t->n_journeys = 1;
 }
 
+void space_ready_replica(struct txn_space *s, struct leader *l, struct bytes key, tstamp t)
+{
+    struct group *g = leader_group(l);
+
+    if (group_is_member(g) && tablet_safe_ts(group_tablet(g)) < t && leader_term(l) == 0 &&
+        !leader_refuses_points(l) && leader_wants_point(l, t))
+        ask_for_others(s, l, key, t);
+}
+
 void txn_ready_replica(struct txn *t, struct bytes key, struct bytes next)
 {
     struct group *g = store_group_at(t->s->o.store, key);
-    struct leader *l = g != NULL ? space_leader(g) : NULL;
 
-    if (l != NULL && group_is_member(g) && range_holds(tablet_range(group_tablet(g)), next) &&
-        tablet_safe_ts(group_tablet(g)) < t->read_ts && leader_term(l) == 0 &&
-        !leader_refuses_points(l) && leader_wants_point(l, t->read_ts))
-        ask_for_others(t->s, l, key, t->read_ts);
+    if (g != NULL && group_is_member(g) && range_holds(tablet_range(group_tablet(g)), next))
+        space_ready_replica(t->s, space_leader(g), key, t->read_ts);
 }
 
 struct group *txn_replica_of(struct txn *t, struct bytes start, struct bytes end, bool below)

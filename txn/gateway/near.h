@@ -16,4 +16,11 @@ void txn_expect_read(struct txn *t, struct bytes key, struct bytes next, enum tx
  * serve the transaction's later reads. */
 void txn_ready_replica(struct txn *t, struct bytes key, struct bytes next);
 
+struct leader;
+struct txn_space;
+
+/* If this node's replica of the tablet cannot be read at `t` yet, asks the leader in the background
+ * how far it must apply. The key lies in the tablet. */
+void space_ready_replica(struct txn_space *s, struct leader *l, struct bytes key, tstamp t);
+
 #endif
