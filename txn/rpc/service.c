@@ -14,6 +14,7 @@
 #include "txn/gateway/probe.h"
 #include "txn/rpc/batch_reply.h"
 #include "txn/rpc/leader_times.h"
+#include "txn/rpc/lease_wait.h"
 #include "txn/rpc/notice.h"
 #include "txn/rpc/quick.h"
 #include "txn/rpc/route_fetch.h"
@@ -52,6 +53,8 @@ struct served {
     bool parked;
     _Atomic bool woken;
     _Atomic int64_t wait_until; /* mono; INT64_MAX: not decoded yet */
+    _Atomic bool looks_soon;    /* the next alarm or tick kicks it */
+    int64_t stale_since;        /* for lease_wait_next() */
     struct served *next, *prev;
 };
 
@@ -233,6 +236,19 @@ static enum status check_not_ahead(const struct served *x, struct err *err)
                    (x->rq.t - now.latest) / NS_PER_US);
 }
 
+/* Returns true if the request looks again soon, because its tablet is renewing its lease. */
+static bool awaits_lease(struct served *x)
+{
+    int64_t look_at =
+        lease_wait_next(x->v->s, x->leader, &x->rq, atomic_load(&x->wait_until), &x->stale_since);
+
+    if (look_at == 0 || !may_wait(x))
+        return false;
+    x->looks_soon = true;
+    space_alarm(x->v->s, look_at);
+    return true;
+}
+
 /* Nobody here can answer; the gateway hears what is known. */
 static bool answer_elsewhere(struct served *x)
 {
@@ -304,6 +320,8 @@ static bool run_request(struct served *x)
         x->rq.kind == REQUEST_WHERE ? NULL : space_find(x->v->s, &x->rq, &x->mem, &x->a.where);
     if (x->leader == NULL || !space_may_take(x->v->s, x->leader, &x->rq))
         return answer_elsewhere(x);
+    if (awaits_lease(x))
+        return false;
     atomic_store(&x->woken, false);
     txn_preempt(x->v->s->o.hand);
     if (commits) {
@@ -749,7 +767,7 @@ void service_end_waits(struct service *v, int64_t mono_ns)
     for (struct service_shard *h = v->shards; v->n > 0 && h < v->shards + SERVICE_SHARDS; h++) {
         pthread_mutex_lock(&h->mu);
         for (struct served *x = h->head; x != NULL; x = x->next)
-            if (atomic_load(&x->wait_until) <= mono_ns)
+            if (atomic_load(&x->wait_until) <= mono_ns || atomic_exchange(&x->looks_soon, false))
                 task_kick(&x->task);
         pthread_mutex_unlock(&h->mu);
     }
