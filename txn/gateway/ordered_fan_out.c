@@ -9,20 +9,13 @@
 
 enum { DOUBLINGS_MAX = 16 };
 
-/* A tablet in which a request may have taken locks, and the first key of that request. */
-struct visit {
-    group_id group;
-    struct bytes start;
-};
-
 struct ordered {
     struct txn *t;
     const struct ordered_work *work;
     struct buf *end;
-    uint32_t savepoint; /* of its locks; 0: they are never released */
     tstamp asked;
     struct arena mem; /* of the visits' keys */
-    ARRAY_OF(struct visit)
+    struct visits visits;
 };
 
 bool txn_may_fan_out_in_order(const struct txn *t, int mode)
@@ -61,8 +54,8 @@ static bool prepare(void *arg, struct key_span keys, struct async_op *a)
         end_at(o, keys.start);
         return false;
     }
-    if (o->savepoint != 0)
-        a->op.rq.ref.terms.savepoint = o->savepoint;
+    if (o->visits.savepoint != 0)
+        a->op.rq.ref.terms.savepoint = o->visits.savepoint;
     if (o->work->mode != 0)
         txn_prepare_no_wait(o->t, &a->op);
     else
@@ -76,7 +69,7 @@ static enum status take(void *arg, const struct op *op, struct key_span *io_cove
     struct ordered *o = arg;
 
     (void)err; /* the session's own request meets the error, if it lasts */
-    *ARRAY_PUSH(o) = (struct visit){op->rq.group, arena_copy(&o->mem, io_covered->start)};
+    *ARRAY_PUSH(&o->visits) = (struct visit){op->rq.group, arena_copy(&o->mem, io_covered->start)};
     if (txn_take_answer(o->t, op, o->asked))
         o->work->take(o->work->arg, op, io_covered);
     else
@@ -84,20 +77,18 @@ static enum status take(void *arg, const struct op *op, struct key_span *io_cove
     return ST_OK;
 }
 
-/* A tablet that has answered on both sides of the end keeps all its locks. */
-static void release_beyond_end(struct ordered *o)
+bool visits_release_after(struct txn *t, const struct visits *v, struct bytes key)
 {
-    group_id *kept = xcalloc(o->n + 1, sizeof *kept);
+    group_id *kept = xcalloc(v->n + 1, sizeof *kept);
     size_t n_kept = 0;
 
-    for (size_t i = 0; i < o->n; i++)
-        if (bytes_cmp(o->items[i].start, buf_bytes(o->end)) <= 0)
-            kept[n_kept++] = o->items[i].group;
-    if (n_kept < o->n)
-        txn_note_refusal(o->t);
-    if (n_kept < o->n && o->savepoint != 0 && !MUTATED(spans_beyond_refusal_kept))
-        (void)txn_unlock_from(o->t, o->savepoint, kept, n_kept); /* T2 resolves what stays */
+    for (size_t i = 0; i < v->n; i++)
+        if (bytes_cmp(v->items[i].start, key) <= 0 && !MUTATED(answered_locks_released))
+            kept[n_kept++] = v->items[i].group;
+    if (n_kept < v->n && v->savepoint != 0)
+        (void)txn_unlock_from(t, v->savepoint, kept, n_kept); /* T2 resolves what stays */
     free(kept);
+    return n_kept < v->n;
 }
 
 enum status ordered_fan_out(struct txn *t, struct key_span keys, const struct ordered_work *work,
@@ -112,13 +103,14 @@ enum status ordered_fan_out(struct txn *t, struct key_span keys, const struct or
     ASSERT(out_end->len == 0 && keys.start.len > 0);
     arena_init(&o.mem, 0);
     if (work->mode != 0 && txn_may_unlock(t))
-        o.savepoint = ++t->n_savepoints;
+        o.visits.savepoint = ++t->n_savepoints;
     st = fan_out_run(t->s, keys, &each, &how, err);
     if (t->lost_locks)
         st = txn_fail_lost_locks(t, err);
-    if (st == ST_OK && out_end->len > 0)
-        release_beyond_end(&o);
-    ARRAY_FINI(&o);
+    if (st == ST_OK && out_end->len > 0 && !MUTATED(spans_beyond_refusal_kept) &&
+        visits_release_after(t, &o.visits, buf_bytes(out_end)))
+        txn_note_refusal(t);
+    ARRAY_FINI(&o.visits);
     arena_fini(&o.mem);
     return st;
 }

@@ -24,6 +24,21 @@ bool txn_may_fan_out_in_order(const struct txn *t, int mode);
 /* Records that a fan-out has had to drop answers. */
 void txn_note_refusal(struct txn *t);
 
+/* The tablets in which the requests of a fan-out may have taken locks. */
+struct visit {
+    group_id group;
+    struct bytes start; /* the first key of the request; borrowed */
+};
+
+struct visits {
+    uint32_t savepoint; /* of the locks; 0: they are never released */
+    ARRAY_OF(struct visit)
+};
+
+/* Releases the locks of the requests that begin after the key, and returns whether there were any
+ * such requests. A tablet that has answered on both sides of it, after a merge, keeps its locks. */
+bool visits_release_after(struct txn *t, const struct visits *v, struct bytes key);
+
 /* Sets *out_end to the first key that has no answer, or leaves it empty. The caller must drop the
  * answers that begin after it, because their locks have been released. */
 enum status ordered_fan_out(struct txn *t, struct key_span keys, const struct ordered_work *work,

@@ -13,7 +13,6 @@
 #include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/prefetch_cache.h"
 #include "txn/gateway/txn_fan_out.h"
-#include "txn/gateway/unlock.h"
 
 enum {
     KEY_BYTES_MAX = 4 * 1024 * 1024,   /* in one request */
@@ -29,21 +28,14 @@ struct keys {
     const bool *answered; /* NULL: none is */
 };
 
-/* A tablet in which a request may have taken locks, and the first item of that request. */
-struct visit {
-    group_id group;
-    size_t first;
-};
-
 struct gets {
     struct keys wanted; /* first, for skip_to_key(); n falls to the first refusal in key order */
     struct txn *t;
     const struct op *like;
     struct txn_bulk *how;
     bool *answered;
-    uint32_t savepoint; /* of its locks; 0: they are never released */
     tstamp asked;
-    ARRAY_OF(struct visit)
+    struct visits visits;
 };
 
 size_t gets_per_request(const struct txn *t, const struct mvcc_item *items, size_t n)
@@ -137,8 +129,8 @@ static bool prepare_gets(void *arg, struct key_span keys, struct async_op *a)
     rq->items = arena_zalloc(&a->mem, rq->n_items * sizeof *rq->items);
     for (size_t i = 0; i < rq->n_items; i++)
         rq->items[i].key = like->items[first + i].key;
-    if (g->savepoint != 0)
-        rq->ref.terms.savepoint = g->savepoint;
+    if (g->visits.savepoint != 0)
+        rq->ref.terms.savepoint = g->visits.savepoint;
     if (rq->mode != 0)
         txn_prepare_no_wait(g->t, &a->op);
     else
@@ -172,10 +164,10 @@ static enum status take_gets(void *arg, const struct op *op, struct key_span *io
     size_t first = first_open(&all, io_covered->start), next = first + op->a.n_got;
     bool locks = op->rq.mode != 0;
 
-    if (g->savepoint != 0)
-        *ARRAY_PUSH(g) = (struct visit){op->rq.group, first};
+    if (g->visits.savepoint != 0)
+        *ARRAY_PUSH(&g->visits) = (struct visit){op->rq.group, all.items[first].key};
     if (!txn_take_answer(g->t, op, g->asked)) {
-        if (g->savepoint != 0 && first < g->wanted.n)
+        if (g->visits.savepoint != 0 && first < g->wanted.n)
             g->wanted.n = first;
         return locks || g->t->past ? ST_OK : op_result(op, err);
     }
@@ -185,13 +177,11 @@ static enum status take_gets(void *arg, const struct op *op, struct key_span *io
     return !locks && g->how->value_bytes_left == 0 ? ST_NOTFOUND : ST_OK;
 }
 
-/* Drops the answers after the first missing one, and releases their locks. A tablet that has
- * answered on both sides of it, after a merge, keeps them all. */
+/* Drops the answers after the first missing one, and releases their locks. */
 static void keep_prefix(struct gets *g)
 {
-    size_t n_items = g->like->rq.n_items, prefix = 0, n_kept = 0;
+    size_t n_items = g->like->rq.n_items, prefix = 0;
     bool dropped_any = false;
-    group_id *kept;
 
     while (prefix < n_items && g->answered[prefix])
         prefix++;
@@ -203,17 +193,10 @@ static void keep_prefix(struct gets *g)
     }
     /* Otherwise every call would fetch the dropped values again, into the caller's memory. */
     g->t->has_large_values |= dropped_any && g->how->value_bytes_left == 0;
-    if (g->savepoint != 0 || g->t->past)
+    if (g->visits.savepoint != 0 || g->t->past)
         txn_note_refusal(g->t);
-    if (g->savepoint == 0)
-        return;
-    kept = xcalloc(g->n + 1, sizeof *kept);
-    for (size_t i = 0; i < g->n; i++)
-        if (g->items[i].first <= prefix && !MUTATED(answered_locks_released))
-            kept[n_kept++] = g->items[i].group;
     if (!MUTATED(locks_beyond_refusal_kept))
-        (void)txn_unlock_from(g->t, g->savepoint, kept, n_kept); /* T2 resolves what stays */
-    free(kept);
+        (void)visits_release_after(g->t, &g->visits, g->like->rq.items[prefix].key);
 }
 
 enum status gets_fan_out(struct txn *t, const struct op *like, struct txn_bulk *io_how,
@@ -236,7 +219,7 @@ enum status gets_fan_out(struct txn *t, const struct op *like, struct txn_bulk *
 
     ASSERT(rq->kind == REQUEST_GETS);
     if (rq->mode != 0 && io_how->order == TXN_KEY_ORDER)
-        g.savepoint = ++t->n_savepoints;
+        g.visits.savepoint = ++t->n_savepoints;
     st = fan_out_run(t->s, (struct key_span){.start = rq->items[0].key}, &work, &how, err);
     if (t->lost_locks)
         st = txn_fail_lost_locks(t, err);
@@ -244,7 +227,7 @@ enum status gets_fan_out(struct txn *t, const struct op *like, struct txn_bulk *
         st = ST_OK;
     if (st == ST_OK && io_how->order == TXN_KEY_ORDER)
         keep_prefix(&g);
-    ARRAY_FINI(&g);
+    ARRAY_FINI(&g.visits);
     return st;
 }
 
