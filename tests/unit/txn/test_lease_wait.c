@@ -1,6 +1,7 @@
 /* Requests from another node wait for the lease of an idle tablet. tests/CMakeLists.txt links the
  * __wrap_ functions. */
 #include "tablets_fixture.h"
+#include "txn_fixture.h"
 
 /* This tablet has no lease until a request has set an alarm to look again. */
 static struct group *_Atomic stale;

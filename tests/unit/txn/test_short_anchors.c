@@ -2,6 +2,7 @@
 #include "txn/range/leader_int.h"
 
 #include "tablets_fixture.h"
+#include "txn_fixture.h"
 
 enum { PARTS = 3, NEVER_MS = 3600 * 1000 };
 
