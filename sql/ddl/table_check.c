@@ -100,7 +100,7 @@ static enum status visit(struct checker *c, const struct index *ix, visit_fn fn,
                          struct err *err)
 {
     struct txn_scan *scan = NULL;
-    struct txn_scan_options o = {.lock = TXN_LOCK_NONE};
+    struct txn_scan_options o = {.lock = TXN_LOCK_NONE, .read_ahead = true};
     struct scanned_index scanned = {c->t, ix};
     struct buf start = {0}, end = {0};
     struct bytes key, value;

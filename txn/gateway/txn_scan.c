@@ -339,7 +339,8 @@ static void fill_request(struct txn_scan *sc)
     rq->start = buf_bytes(&sc->start);
     rq->end = buf_bytes(&sc->end);
     rq->reverse = sc->reverse;
-    rq->limit = sc->limit;
+    /* This limit makes another node answer with more rows, and means nothing else without locks. */
+    rq->limit = sc->limit == 0 && sc->mode == 0 && sc->is_long ? REQUEST_SIFT_ROWS : sc->limit;
     rq->max_rows = sc->slice_rows;
     rq->filter = sc->filter;
     rq->filter_arg = sc->filter_arg;

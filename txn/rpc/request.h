@@ -18,7 +18,7 @@ enum {
     REQUEST_SLICE_BYTES = 256 * 1024,
     REQUEST_SLICE_ROWS = 512,
     REQUEST_SPANS_MAX = 256, /* of one VALIDATE or SCANS */
-    REQUEST_SIFT_ROWS = 8192 /* looked at for one answer, where a filter has come along */
+    REQUEST_SIFT_ROWS = 8192 /* looked at for one answer to a filter, or to a long remote scan */
 };
 
 /* Modes of GETS besides those of lock.h: not the row is locked, but that it has one, which is the point behind its key. ROW_AND_KEY: both, exclusively. */

@@ -184,7 +184,8 @@ static enum status digest_stored(struct digester *d, const struct index *ix,
         own != NULL ? own : d->c->replacing,
         &(struct txn_scan_options){.start = buf_bytes(&start),
                                    .end = buf_bytes(&end),
-                                   .lock = own != NULL ? TXN_LOCK_NONE : TXN_LOCK_SHARED},
+                                   .lock = own != NULL ? TXN_LOCK_NONE : TXN_LOCK_SHARED,
+                                   .read_ahead = own != NULL},
         &scan, err));
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         if (row_is_mixed(d->t, ix) && !row_is_in_index(d->t, ix, key))
