@@ -29,7 +29,7 @@ struct remote_slices {
     struct txn *t;
     tstamp ts;
     int mode;
-    bool is_backward;
+    bool is_backward, reads_all;
     struct fan_out *fan_out;            /* owned; NULL if all slices were read at once */
     const struct read_ahead_scan *scan; /* during remote_slices_take() */
     struct heap slices;                 /* owned, in the order of the scan */
@@ -82,6 +82,8 @@ static bool prepare_scan(void *arg, struct key_span keys, struct async_op *a)
     if (!txn_is_remote(r->t, keys.start, 0))
         return false;
     init_scan(r, keys, 0, a);
+    if (r->reads_all && r->mean_bytes != 0) /* as for the later slices of the scan itself */
+        a->op.rq.limit = REQUEST_SIFT_ROWS;
     a->op.hands_back = true; /* otherwise a scan that stands still would go on receiving rows */
     txn_limit_past_read(r->t, &a->op);
     return true;
@@ -155,7 +157,8 @@ struct remote_slices *remote_slices_open(struct txn *t, struct key_span keys,
     if (!txn_is_scattered(t, keys, 0, 2, NULL, NULL))
         return NULL;
     r = remote_slices_new(t);
-    r->ahead_max = extent == REMOTE_ALL ? SIZE_MAX / 2 : GROWTH;
+    r->reads_all = extent == REMOTE_ALL;
+    r->ahead_max = r->reads_all ? SIZE_MAX / 2 : GROWTH;
     r->fan_out = fan_out_open(
         t->s, keys, &(struct fan_out_work){.arg = r, .prepare = prepare_scan, .take = take_slice});
     return r;

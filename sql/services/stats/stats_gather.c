@@ -153,7 +153,7 @@ static enum status read_rows(struct gatherer *g, struct err *err)
                                  .filter = is_sampled,
                                  .filter_arg = g,
                                  .skip = is_mixed ? skip_other_tables : NULL,
-                                 .read_ahead = !is_mixed,
+                                 .read_ahead = true,
                                  .reducer_packed = is_mixed ? NULL : pack_counter};
     struct row_count unsampled = {0};
     struct buf start = {0}, end = {0};
