@@ -29,6 +29,8 @@ struct drive {
     int64_t until_mono; /* then the job is no longer this node's */
     struct course_progress progress;
     bool over;
+    /* J7: the drained node is told to leave only after the job's row says so. */
+    bool is_leaving, may_leave;
     char waits_for[MOVES_TEXT_MAX];
 
     /* Of the driver's thread. */
@@ -49,30 +51,53 @@ static bool is_stopping(const struct driver *d)
 
 enum { PROGRESS_FORMAT = 1 }; /* of job.at */
 
-static struct bytes put_progress(struct arena *mem, const struct course_progress *p)
+/* Earlier releases ignore the last byte. */
+static struct bytes put_progress(struct arena *mem, const struct drive *r)
 {
+    const struct course_progress *p = &r->progress;
     struct buf out = {0};
 
     buf_put_u8(&out, PROGRESS_FORMAT);
     buf_put_varint(&out, p->n_left);
     buf_put_varint(&out, (uint64_t)p->copied);
     buf_put_varint(&out, (uint64_t)p->to_copy);
+    if (r->is_leaving)
+        buf_put_u8(&out, 1);
     return buf_finish_bytes(&out, mem);
 }
 
-bool driver_progress(const struct job *job, struct course_progress *out)
+static bool read_progress(const struct job *job, struct course_progress *out, bool *out_is_leaving)
 {
     struct rd r = rd_of(job->at);
     uint8_t format = rd_u8(&r);
 
     *out = (struct course_progress){.n_done = job->n_done};
+    *out_is_leaving = false;
     if ((strcmp(job->kind, DRIVER_DRAIN) != 0 && strcmp(job->kind, DRIVER_PLACEMENT) != 0) ||
         format != PROGRESS_FORMAT)
         return false;
     out->n_left = rd_varint(&r);
     out->copied = (int64_t)rd_varint(&r);
     out->to_copy = (int64_t)rd_varint(&r);
+    *out_is_leaving = !r.bad && rd_left(&r) > 0;
     return !r.bad;
+}
+
+bool driver_progress(const struct job *job, struct course_progress *out)
+{
+    bool is_leaving;
+
+    return read_progress(job, out, &is_leaving);
+}
+
+/* A cancellation could no longer keep the node in the cluster. */
+static const char *why_irrevocable(const struct job *job)
+{
+    struct course_progress progress;
+    bool is_leaving;
+
+    (void)read_progress(job, &progress, &is_leaving);
+    return is_leaving ? "the node is already leaving the cluster" : NULL;
 }
 
 static struct drive *find_drive(struct driver *d, uint64_t job)
@@ -94,7 +119,7 @@ static struct drive *drive_of(struct driver *d, const struct job *job)
         return r;
     r = xcalloc(1, sizeof *r);
     *r = (struct drive){.next = d->drives, .job = job->id, .drains = drains};
-    (void)driver_progress(job, &r->progress); /* else there was no plan yet */
+    (void)read_progress(job, &r->progress, &r->is_leaving); /* else there was no plan yet */
     course_init(&r->course, drains, &r->progress);
     d->drives = r;
     d->wanted &= drains != 0;
@@ -125,7 +150,8 @@ static enum status step(void *arg, struct job_slice *s, struct err *err)
     pthread_mutex_lock(&d->mu);
     r = drive_of(d, &s->job);
     r->until_mono = hold_until(s);
-    at = put_progress(s->mem, &r->progress);
+    r->may_leave = r->is_leaving && why_irrevocable(&s->job) != NULL;
+    at = put_progress(s->mem, r);
     news = r->over || r->progress.n_done != s->job.n_done || !bytes_eq(at, s->job.at);
     s->job.n_done = r->progress.n_done;
     s->job.at = at;
@@ -174,7 +200,11 @@ struct driver *driver_new(const struct driver_options *opts)
                                        .undo = save,
                                        .wanted = wanted,
                                        .wanted_what = DRIVER_PLACEMENT_WHAT};
-    const struct job_kind drain = {.name = DRIVER_DRAIN, .arg = d, .step = step, .undo = save};
+    const struct job_kind drain = {.name = DRIVER_DRAIN,
+                                   .arg = d,
+                                   .step = step,
+                                   .undo = save,
+                                   .why_irrevocable = why_irrevocable};
 
     d->o = *opts;
     pthread_mutex_init(&d->mu, NULL);
@@ -262,6 +292,18 @@ out:
     return st;
 }
 
+/* Returns whether the job's row has recorded that the drained node is leaving. */
+static bool set_leaving(struct driver *d, struct drive *r, bool is_leaving)
+{
+    bool is_recorded;
+
+    pthread_mutex_lock(&d->mu);
+    r->is_leaving = is_leaving;
+    is_recorded = r->may_leave &= is_leaving;
+    pthread_mutex_unlock(&d->mu);
+    return is_recorded;
+}
+
 static void plan(struct driver *d, struct drive *r)
 {
     struct course *c = &r->course;
@@ -275,6 +317,8 @@ static void plan(struct driver *d, struct drive *r)
         course_blind(c, &err);
     } else {
         course_planned(c, mono_now(), &v, thread_cpu_ns() - begun);
+        if (c->next != COURSE_CONFIRM && !c->over) /* the node has a replica again */
+            (void)set_leaving(d, r, false);
         /* A job that waits plans up to five times a second. */
         if (c->moves.n > 0 || !r->has_logged_wait || strcmp(r->logged_wait, c->waits_for) != 0)
             log_event(d->o.log, LOG_INFO, "placement.plan",
@@ -405,10 +449,12 @@ static void drive(struct driver *d, struct drive *r)
             course_confirmed(c, check_empty(d, c->drains, &err), &err);
             break;
         case COURSE_STOP_NODE:
-            d->o.stop_node(d->o.stop_arg, c->drains);
+            if (set_leaving(d, r, true))
+                d->o.stop_node(d->o.stop_arg, c->drains);
             break;
         case COURSE_REMOVE_NODE:
-            store_remove_node(d->o.store, c->drains);
+            if (set_leaving(d, r, true))
+                store_remove_node(d->o.store, c->drains);
             break;
         case COURSE_REST:
             return;

@@ -208,6 +208,11 @@ static enum status give_up(struct jobs *j, uint64_t id, const char *over, struct
     struct err why;
     enum status st = job_ask(j, id, JOB_CANCEL, NULL, &why);
 
+    if (st == ST_REJECT && read_job(j, id, mem, &job, &why) == ST_OK) { /* it came too late */
+        if (job.state == JOB_DONE)
+            return ST_OK;
+        st = job_ended(&job) ? st : ST_RETRY;
+    }
     if (st != ST_OK && st != ST_REJECT) {
         (void)err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED, "%s", over);
         return err_hint(err, "Job %llu could not be cancelled and is still running. See SHOW JOBS.",
@@ -295,6 +300,10 @@ static enum status change(struct jobs *j, struct job *job, enum job_wish wish, s
                        ? err_hint(err, "Use PAUSE JOB to suspend it and RESUME JOB to continue it.")
                        : ST_REJECT;
         }
+        if (kind != NULL && kind->why_irrevocable != NULL && kind->why_irrevocable(job) != NULL)
+            return err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                           "job %llu cannot be cancelled: %s", (unsigned long long)job->id,
+                           kind->why_irrevocable(job));
         job->state = JOB_CANCELLING;
         job->not_before = 0;
         return ST_OK;

@@ -115,6 +115,8 @@ struct job_kind {
     enum status (*end)(void *arg, const struct job *job, struct txn *t, struct err *err);
     /* Asked now and then while no job of the kind is there: is there work for one? `t` reads only. May be NULL. */
     enum status (*wanted)(void *arg, struct txn *t, bool *out, struct err *err);
+    /* Returns why the job can no longer be cancelled, or NULL if it can. May be NULL. */
+    const char *(*why_irrevocable)(const struct job *job);
     /* Whether this node may take the job. Any node may undo a cancelled one. NULL: it may. */
     bool (*may_take)(void *arg, const struct job *job);
     /* Whether the job may start until twice `tasks_max` are running. NULL: none may. */
