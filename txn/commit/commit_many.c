@@ -676,7 +676,8 @@ void many_look_after(struct txn_space *s, int64_t mono_ns)
     for (size_t i = 0; i < s->n_awake; i++) {
         struct leader *l = space_leader(s->awake[i]);
 
-        if (leader_term(l) != 0 && leader_has_parts(l))
+        if (leader_term(l) != 0 && (s->looks_for_overdue || !leader_rests(l)) &&
+            leader_has_parts(l))
             look_at(s, l, mono_ns);
     }
 }

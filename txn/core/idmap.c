@@ -90,7 +90,7 @@ void idmap_remove(struct idmap *m, struct idnode *node)
 
 void idmap_each(struct idmap *m, void (*fn)(void *arg, struct idnode *node), void *arg)
 {
-    for (size_t i = 0; i < m->n_buckets; i++) {
+    for (size_t i = 0; i < m->n_buckets && m->n > 0; i++) {
         for (struct idnode *node = m->bucket[i], *next; node != NULL; node = next) {
             next = node->next;
             fn(arg, node);
