@@ -170,7 +170,7 @@ struct txn {
     bool past;               /* it reads what was before, as STALE_NS has it */
     struct txn_meter meter;
     unsigned n_retries_left;   /* of its commit (T32); 0 unless its owner waits for that */
-    uint64_t n_calls;          /* requests of its reads and locks to other nodes */
+    uint64_t n_calls;          /* reads and locks that went to other nodes, or had to pause */
     struct prefetch *prefetch; /* owned (prefetch.h); NULL: nothing was prefetched */
     struct held_rows *held;    /* owned (held_rows.h); NULL: there are none */
     unsigned n_journeys;       /* answers from another node, and one more for a read of the past */

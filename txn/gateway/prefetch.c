@@ -12,6 +12,7 @@
 #include "storage/mvcc/large_format.h"
 #include "txn/admin/version.h"
 #include "txn/core/keytree.h"
+#include "txn/gateway/idle_tablets.h"
 #include "txn/gateway/near.h"
 #include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/prefetch_cache.h"
@@ -191,7 +192,8 @@ bool prefetch_takes(const struct txn *t, struct bytes key)
 
 /* Queueing */
 
-/* Returns whether each read of this kind is a request to another node that can be batched. */
+/* Returns whether each read of this kind waits for another node, or for an idle tablet, and can be
+ * batched. */
 static bool is_batchable(struct txn *t, const struct read_kind *kind, struct bytes start,
                          struct bytes end)
 {
@@ -201,7 +203,7 @@ static bool is_batchable(struct txn *t, const struct read_kind *kind, struct byt
     if (kind->scan && (end.len > TXN_KEY_MAX || bytes_cmp(start, end) >= 0 ||
                        !version_allows(txn_cluster_version(t->s), FEATURE_BATCHED_READS)))
         return false;
-    return space_leads(t->s, start) == NULL &&
+    return (space_leads(t->s, start) == NULL || wake_tablet_of_key(t->s, start)) &&
            (kind->mode != 0 ||
             space_applied_at(t->s, start, kind->scan ? end : start, false, kind->t) == NULL);
 }

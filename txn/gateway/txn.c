@@ -451,7 +451,8 @@ enum status txn_op_run(struct txn *t, struct op *op, struct err *err)
     if (t->meter.note != NULL)
         txn_tell_meter(t, answered_by(t, op), op->n_calls);
     txn_saw(t, &op->a.seen);
-    t->n_calls += op->n_calls;
+    /* The wait for an idle tablet's lease is as good a reason to batch reads as a call. */
+    t->n_calls += op->n_calls > 0 ? op->n_calls : op->pause_ns != 0;
     t->n_journeys += !locks && op->at != t->s->o.node;
     if (st == ST_ABORT)
         (void)txn_fail(t, st, &own);

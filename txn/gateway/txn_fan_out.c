@@ -2,27 +2,17 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "txn/gateway/idle_tablets.h"
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/route_fetch.h"
 
 enum { NO_WAIT_MS = 1, NO_LEADER_MS = 1000, PAST_MS = 200, ROUND_TRIPS = 4 };
 
-/* An idle tablet renews its lease only when that is asked for. Asking now lets the tablets of a
- * statement renew theirs together, instead of each when the statement reaches it. */
-static bool is_led_here(struct txn_space *s, struct bytes key)
-{
-    struct leader *l = space_leads(s, key);
-
-    if (l != NULL)
-        (void)group_lease_end(leader_group(l), leader_term(l));
-    return l != NULL;
-}
-
 bool txn_is_remote(const struct txn *t, struct bytes key, int mode)
 {
     if (t->s->o.hand != NULL && mode != 0) /* the simulator has few tablets, and needs fan-outs */
         return true;
-    return !is_led_here(t->s, key) &&
+    return !wake_if_led_here(t->s, key) &&
            (mode != 0 || space_applied_at(t->s, key, key, false, t->read_ts) == NULL);
 }
 

@@ -1,5 +1,6 @@
 /* Many reads with one question. */
 #include "base/check.h"
+#include "txn/gateway/idle_tablets.h"
 #include "txn/gateway/large.h"
 #include "txn/gateway/late_reads.h"
 #include "txn/gateway/private.h"
@@ -80,6 +81,8 @@ static enum status ask_for_many(struct txn *t, struct mvcc_item *items, size_t n
 
     if (way.mode != 0 && is_scattered && (st = txn_validate(t, err)) != ST_OK)
         return st;
+    if (n > 1 && !is_scattered)
+        wake_tablets_of_keys(t->s, items, n);
     if (n > TXN_GETS_MAX && !is_scattered)
         n = TXN_GETS_MAX;
     if (way.mode == 0 && !is_scattered) {

@@ -3,6 +3,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "txn/gateway/collector.h"
+#include "txn/gateway/idle_tablets.h"
 #include "txn/gateway/large.h"
 #include "txn/gateway/ordered_fan_out.h"
 #include "txn/gateway/private.h"
@@ -14,6 +15,7 @@
 #include "txn/space_int.h"
 
 enum { HOPS_MIN = 2 }; /* slices in a row that end at another node's tablet, before a fan-out */
+enum { WAKE_GROWTH = 16 };
 
 /* Above every key: a key begins with the code of an id, which is never all ones. */
 static const uint8_t ALL_ONES[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -38,6 +40,7 @@ struct txn_scan {
     bool may_hop;     /* a run of small tablets may start a fan-out */
     bool reads_all;   /* the caller does not expect to stop early */
     unsigned n_hops;  /* the last slices that have ended where another node's tablet begins */
+    size_t n_woken;   /* tablets, when it last met an idle one on this node */
     struct read_ahead ahead;
     struct remote_slices *remote; /* owned, or NULL */
     uint64_t limit;               /* of a skip scan: what is left of it, at least 1 */
@@ -511,6 +514,19 @@ static void count_hop(struct txn_scan *sc)
         sc->n_hops = 0;
 }
 
+/* A scan that may stop early wakes more tablets each time. */
+static void wake_ahead(struct txn_scan *sc)
+{
+    const struct key_span rest = {buf_bytes(&sc->start), buf_bytes(&sc->end)};
+    size_t n = sc->n_woken == 0 ? WAKE_GROWTH : WAKE_GROWTH * sc->n_woken;
+
+    if (sc->reads_all || n > FAN_OUT_WINDOW)
+        n = FAN_OUT_WINDOW;
+    if (sc->may_hop && sc->remote == NULL && !sc->t->past &&
+        wake_tablets_of_span(sc->t->s, rest, sc->reverse, n))
+        sc->n_woken = n;
+}
+
 static enum status fetch(struct txn_scan *sc, struct err *err)
 {
     struct answer *a = &sc->op.a;
@@ -536,6 +552,7 @@ static enum status fetch(struct txn_scan *sc, struct err *err)
         note_cost(sc);
         count_hop(sc);
         buf_assign(bound, a->resume);
+        wake_ahead(sc);
     }
     if (sc->skip != NULL && sc->limit != 0)
         sc->limit = sc->limit > a->n_rows ? sc->limit - a->n_rows : 1;
