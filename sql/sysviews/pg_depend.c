@@ -177,7 +177,7 @@ static void put_references(const struct virtual_source *from, struct virtual_row
         struct pg_place part = part_address(c, o, r), on = target_address(c, o, r);
 
         if (part.class == 0 || on.class == 0 ||
-            (has_string_body && r->part == PART_QUERY && on.class == PG_OID_PROC))
+            (has_string_body && r->part == PART_QUERY && pg_may_recur(ref_target(c, o, r))))
             continue;
         /* By way of the row type, a default that names its own table's index is set afterwards. */
         if (pg_needs_index_early(c, from->env, o, r))

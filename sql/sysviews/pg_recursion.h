@@ -10,6 +10,9 @@
 #include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
 
+/* Can `o` be part of such a cycle? One with a view does not count, since pg_dump breaks it there.
+ * NULL is fine. */
+bool pg_may_recur(const struct object *o);
 /* Returns whether the session is a dump that must see the body of `o` as a string. */
 bool pg_breaks_recursion_at(const struct catalog *c, const struct func_env *env,
                             const struct object *o);

@@ -15,6 +15,7 @@
 #include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_partition.h"
+#include "sql/sysviews/pg_refresh.h"
 
 /* pg_namespace */
 
@@ -101,12 +102,10 @@ static struct datum *put_class(struct virtual_rows *out, const struct relation *
     return row;
 }
 
-/* pg_dump refreshes what is populated, which an owner without any privileges cannot do. */
 static bool is_populated(const struct virtual_source *from, const struct object *o)
 {
-    if (object_is_matview(o) && o->owner == ROLES_UNOWNED_ID && dump_is_reading(from->env))
-        return false;
-    return o->table == NULL || !o->table->unpopulated;
+    return o->table == NULL ||
+           !(o->table->unpopulated || pg_dump_cannot_refresh(from->catalog, from->env, o));
 }
 
 static void put_owned(const struct virtual_source *from, struct virtual_rows *out,
