@@ -20,6 +20,8 @@ void check_map_columns(const struct restore_check *c, size_t i, struct row_mappi
 
 /* meanings.c: warns of collations and row types that differ from the source's. */
 void check_warn_of_meanings(const struct restore_check *c);
+/* meanings.c: warns of attributes that get the stored values of another one of their name. */
+void check_warn_of_attributes(const struct restore_check *c);
 void check_warn(const struct restore_check *c);
 /* residency.c: 55000 if restored rows could leave a residency that they were given later. */
 enum status check_residencies(const struct restore_check *c, struct err *err) MRD_CHECKED;

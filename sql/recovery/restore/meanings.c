@@ -6,6 +6,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/pedigree.h"
 
 /* Each array has a flag for each object of the source's catalog. */
 struct search {
@@ -75,6 +76,76 @@ static void compare_cast(const struct search *s, const struct object *was, const
                                      "expressions that cast to it may give other values",
                                      check_shown(c, was)));
     *is_seen = true;
+}
+
+/* The id of a composite type's dropped attribute may be given to a new one. */
+static bool is_same_attribute(const struct restore_check *c, const struct object *then,
+                              const struct column *was, const struct object *now,
+                              const struct column *is)
+{
+    const struct pedigree from = pedigree_of(c->then->catalog, then->id);
+    const struct pedigree to = pedigree_of(c->now, now->id);
+
+    if (then->view != NULL || !pedigree_meets(from, to)) /* only the names can tell */
+        return true;
+    return pedigree_find(from, was->id, to) == is->id &&
+           (then->composite == NULL || was->since == is->since);
+}
+
+/* The values are kept, since adding the attribute again is how a mistaken DROP is undone. */
+static void compare_attributes(const struct restore_check *c, const struct object *then,
+                               const struct object *now)
+{
+    size_t n, n_now;
+    const struct column *was = object_columns(then, &n), *is = object_columns(now, &n_now);
+
+    for (size_t i = 0; c->request->same_cluster && i < n; i++) {
+        for (size_t k = 0; !was[i].hidden && k < n_now; k++) {
+            if (is[k].hidden || strcmp(was[i].name, is[k].name) != 0 ||
+                is_same_attribute(c, then, &was[i], now, &is[k]))
+                continue;
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "attribute %s of type %s is not the one that had this "
+                                         "name at that time, but gets that one's values",
+                                         was[i].name, check_shown(c, then)));
+        }
+    }
+}
+
+/* Follows a type of restored values, and the types of its fields. */
+static void compare_stored_type(const struct restore_check *c, enum sql_type type, bool *io_is_seen)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct object *was = type_is_record(type) ? catalog_object_by_id(then, type_user_id(type))
+                                                    : NULL,
+                        *is;
+    const struct column *fields;
+    size_t n;
+
+    if (was == NULL || io_is_seen[was - then->objects])
+        return;
+    io_is_seen[was - then->objects] = true;
+    is = c->request->kind == RESTORE_REPLACE ? restore_continuation(then, was, c->now, c->then->mem)
+         : restore_creates(c->request, then, was) ? NULL
+                                                  : check_counterpart(c, was);
+    if (is != NULL)
+        compare_attributes(c, was, is);
+    fields = object_columns(was, &n);
+    for (size_t i = 0; i < n; i++)
+        compare_stored_type(c, fields[i].type, io_is_seen);
+}
+
+void check_warn_of_attributes(const struct restore_check *c)
+{
+    const struct catalog *then = c->then->catalog;
+    bool *is_seen = arena_zalloc(c->then->mem, then->n_objects + 1);
+
+    for (size_t i = 0; i < c->request->n_tables; i++) {
+        const struct table *t = catalog_table_by_id(then, c->request->tables[i].source);
+
+        for (size_t k = 0; k < t->n_columns; k++)
+            compare_stored_type(c, t->columns[k].type, is_seen);
+    }
 }
 
 static void compare_targets(const struct search *s, const struct object *of, struct refs all)

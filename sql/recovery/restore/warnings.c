@@ -557,6 +557,8 @@ void check_warn(const struct restore_check *c)
         warn_of_captures(c);
         check_warn_of_meanings(c);
     }
+    if (r->kind != RESTORE_DATABASE)
+        check_warn_of_attributes(c);
     if (r->n_schemas > 0 && !r->inert)
         warn_of_shared_extensions(c);
     if (r->n_schemas > 0 && !r->inert && r->new_schema[0] != '\0')
