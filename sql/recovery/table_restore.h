@@ -129,6 +129,11 @@ enum status restore_sql_with_warnings(struct restore_run *run, const char *sql,
 enum status restore_index_sql(struct restore_run *run, const char *sql, const struct catalog *c,
                               const struct table *t, const struct index *ix,
                               struct err *err) MRD_CHECKED;
+/* The same if today's table `target` has rows. With skip_check, a build that takes too long for the
+ * size of that table fails with 54000. */
+enum status restore_build_index(struct restore_run *run, const char *sql, const struct catalog *c,
+                                const struct table *t, const struct index *ix, uint32_t target,
+                                struct err *err) MRD_CHECKED;
 struct index_overrides {
     struct setting_override *items;
     size_t n;

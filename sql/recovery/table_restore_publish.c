@@ -296,10 +296,11 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     run->guard.part = d;
     if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
         added = restore_sql_with_warnings(run, sql, err);
+    else if (d->kind == DEPENDENT_INDEX)
+        added = restore_build_index(run, sql, run->then, d->object->table,
+                                    &d->object->table->indexes[d->at], d->now->id, err);
     else
-        added = restore_index_sql(
-            run, sql, run->then, d->object->table,
-            d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL, err);
+        added = restore_index_sql(run, sql, run->then, d->object->table, NULL, err);
     if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
         added = check_policy(run, d, err);
     if (added == ST_OK)
@@ -401,6 +402,7 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
         d.found_in = now = catalog_ref(run->session->catalog);
         d.now = restore_namesake(run->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
+            restore_skips_index(&run->request, t, &t->indexes[i]) ||
             (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
             continue;
         d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);

@@ -120,6 +120,19 @@ static bool may_execute(void *arg, uint32_t role, const struct object *function)
                 : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
 }
 
+static void omit_skipped_indexes(const struct staged *g)
+{
+    const struct catalog *named = g->run->named;
+
+    for (size_t i = 0; i < named->n_objects; i++) {
+        const struct table *t = named->objects[i].table;
+
+        for (size_t k = 0; t != NULL && k < t->n_indexes; k++)
+            g->omitted_indexes[i] |=
+                (uint64_t)restore_skips_index(&g->run->request, t, &t->indexes[k]) << k;
+    }
+}
+
 enum status script_print(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -146,6 +159,7 @@ enum status script_print(struct staged *g, struct err *err)
     o.arg = g;
     run->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *run->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
+    omit_skipped_indexes(g);
     objects = restore_named_objects(run, &n);
     session_enter_catalog(run->session, run->named, &saved);
     if (r->kind == RESTORE_DATABASE)
@@ -230,7 +244,9 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
     bool is_retried = restore_retries_indexes(g->run);
     bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
                       strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
-    bool statements_fail = statement->part == DUMP_LATE_INDEX && !is_nodes_fault(why);
+    bool statements_fail =
+        statement->part == DUMP_LATE_INDEX &&
+        (!is_nodes_fault(why) || strcmp(why->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0);
 
     if (!dump_creates_index(statement) ||
         (strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 &&

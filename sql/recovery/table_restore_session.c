@@ -1,19 +1,25 @@
 /* The session in which a restore job runs SQL, its fenced transactions, and its checkpoint. */
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "base/arena_array.h"
+#include "base/clock.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/index_settings.h"
 #include "sql/func/agg.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/services/quota/relation_size.h"
 
 enum { CHECKPOINT_FORMAT = 1, PIECES_CHECKPOINT_FORMAT = 2 /* also has a list of pieces */ };
 enum { TRANSACTION_TRIES = 20, WARNING_BYTES = 1024, WARNINGS_BYTES = 4096 };
+/* The time for an index with skip_check. A build is usually many times faster. */
+enum { BUILD_BASE_S = 10, BUILD_BYTES_PER_S = 100 * 1000, BUILD_MAX_S = 7 * 24 * 3600 };
 
 static void cancel_statement(void *session)
 {
@@ -204,6 +210,51 @@ enum status restore_index_sql(struct restore_run *run, const char *sql, const st
     TRY(settings_override(run->session->settings, INDEX_SETTINGS_OF_SOURCE, record, &saved, err));
     st = run_printed(run, sql, err);
     settings_end_override(run->session->settings, &saved, false);
+out:
+    return st;
+}
+
+/* Interleaved rows are measured as part of their outermost parent. */
+static enum status measure_rows(struct size_meter *m, const struct catalog *c, uint32_t id,
+                                struct err *err)
+{
+    const struct table *t = catalog_table_by_id(c, id);
+    enum status st = ST_OK;
+
+    if (t == NULL)
+        return ST_OK;
+    TRY(size_of_indexes(m, t->n_levels > 0 ? catalog_table_by_id(c, t->levels[0].table) : t, 0, 1,
+                        err));
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++)
+        TRY(measure_rows(m, c, t->partitioning->items[i].table, err));
+out:
+    return st;
+}
+
+enum status restore_build_index(struct restore_run *run, const char *sql, const struct catalog *c,
+                                const struct table *t, const struct index *ix, uint32_t target,
+                                struct err *err)
+{
+    struct size_meter m = {run->db->opts.space, {.cancel = job_task_stop_flag(run->task)}, NULL, 0};
+    struct setting_override saved;
+    int64_t seconds, end_mono;
+    enum status st;
+
+    if (!run->request.skip_check)
+        return restore_index_sql(run, sql, c, t, ix, err);
+    TRY(measure_rows(&m, run->session->catalog, target, err));
+    seconds = BUILD_BASE_S + (int64_t)(m.bytes / BUILD_BYTES_PER_S);
+    seconds = seconds < BUILD_MAX_S ? seconds : BUILD_MAX_S;
+    end_mono = mono_now() + seconds * NS_PER_S;
+    TRY(settings_override(run->session->settings, "statement_timeout",
+                          arena_printf(&run->mem, "%" PRId64 "s", seconds), &saved, err));
+    st = restore_index_sql(run, sql, c, t, ix, err);
+    settings_end_override(run->session->settings, &saved, false);
+    if (st == ST_OK || strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) != 0 || mono_now() < end_mono)
+        return st;
+    TRY(job_task_check(run->task, err));
+    st = err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                 "it was not built within the %" PRId64 " s that skip_check allows", seconds);
 out:
     return st;
 }

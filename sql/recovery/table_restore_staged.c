@@ -307,8 +307,12 @@ static enum status add_late_part(const struct staged *g, const struct dump_state
 static enum status run_index_statement(struct restore_run *run, void *arg, struct err *err)
 {
     const struct dump_statement *s = arg;
+    const struct object *staged;
+    enum status st = restore_find_staged(run, s->table->id, &staged, err);
 
-    return restore_index_sql(run, s->sql, run->named, s->table, s->index, err);
+    if (st != ST_OK)
+        return st;
+    return restore_build_index(run, s->sql, run->named, s->table, s->index, staged->id, err);
 }
 
 /* If the index is left out, its other statements are skipped. */
@@ -343,7 +347,7 @@ static enum status add_indexes(const struct staged *g, struct err *err)
 
             for (; t != NULL; t = partition_parent(run->named, t))
                 depth++;
-            if (depth == level && !run->omitted[s->of - run->named->objects])
+            if (depth == level && !script_is_omitted(g, s))
                 TRY(add_index(g, s, err));
         }
     }

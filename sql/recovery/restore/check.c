@@ -223,6 +223,8 @@ static void require_object(void *arg, const struct object *needed)
 
     if (s->st != ST_OK || restore_creates(c->request, c->then->catalog, needed))
         return;
+    if (restore_skips(c->request, needed->id)) /* so is the index that needs it */
+        return;
     found = check_counterpart(c, needed);
     if (found != NULL) {
         if (needed->labels != NULL)

@@ -1,7 +1,10 @@
 #include "sql/recovery/restore/skip.h"
 
+#include "base/arena_array.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/restore/check_int.h"
 
 static bool is_restored(const struct restore_check *c, const struct object *o)
@@ -21,6 +24,57 @@ static void add(const struct catalog *then, struct restore_spec *r, const struct
     }
 }
 
+/* The partitions' parts of the index go with it. */
+static void add_index(const struct restore_check *c, struct restore_spec *r, const struct table *t,
+                      const struct index *ix)
+{
+    const uint32_t ids[] = {t->id, ix->id};
+
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        ARENA_EXTEND(c->then->mem, r->skipped_indexes, r->n_skipped_index_ids);
+        r->skipped_indexes[r->n_skipped_index_ids++] = ids[i];
+    }
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *below =
+            catalog_table_by_id(c->then->catalog, t->partitioning->items[i].table);
+
+        if (partition_index(below, ix) != NULL)
+            add_index(c, r, below, partition_index(below, ix));
+    }
+}
+
+/* Returns the length of the name if the list begins with it, else 0. */
+static size_t match(const char *list, const char *name)
+{
+    size_t len = strlen(name);
+
+    return strncmp(list, name, len) == 0 && strchr(", ", list[len]) != NULL ? len : 0; /* or ends */
+}
+
+/* No key or replica identity can rest on such an index. */
+static bool has_expression(const struct table *t, const struct index *ix)
+{
+    bool has = ix->partial;
+
+    for (size_t i = 0; i < ix->n_parts; i++)
+        has |= t->columns[ix->parts[i].column].computed_sql != NULL;
+    return has && ix != t->indexes && !(ix->constraint && ix->exclusion == NULL);
+}
+
+static size_t add_named_index(const struct restore_check *c, struct restore_spec *r,
+                              const struct table *t, const char *list)
+{
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+        size_t len = has_expression(t, ix) ? match(list, names_show_index(t, ix, c->then->mem)) : 0;
+
+        if (len == 0)
+            continue;
+        add_index(c, r, t, ix);
+        return len;
+    }
+    return 0;
+}
+
 /* Adds all objects of the name that the list begins with, and returns its length; or 0. */
 static size_t add_named(const struct restore_check *c, struct restore_spec *r, const char *list)
 {
@@ -28,20 +82,42 @@ static size_t add_named(const struct restore_check *c, struct restore_spec *r, c
     size_t found = 0;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        const char *name;
         size_t len;
 
         if ((o->table == NULL && o->view == NULL && o->function == NULL && o->domain == NULL) ||
             !is_restored(c, o))
             continue;
-        name = check_shown(c, o);
-        len = strlen(name);
-        if (strncmp(list, name, len) != 0 || strchr(", ", list[len]) == NULL) /* or at the end */
-            continue;
-        add(then, r, o);
-        found = len;
+        len = match(list, check_shown(c, o));
+        if (len > 0)
+            add(then, r, o);
+        else if (o->table != NULL)
+            len = add_named_index(c, r, o->table, list);
+        found = len > 0 ? len : found;
     }
     return found;
+}
+
+/* A partition's attached index goes with that of its table. */
+static void add_dependent_indexes(const struct restore_check *c, struct restore_spec *r,
+                                  uint32_t id)
+{
+    for (const struct ref_link *l = refs_to(c->then->catalog, id); l != NULL; l = l->next) {
+        const struct table *t = l->from->table;
+        const struct index *ix = l->ref->part == PART_INDEX ? &t->indexes[l->ref->at] : NULL;
+
+        if (ix == NULL || ix->parent_link != 0 || !has_expression(t, ix) ||
+            restore_skips(r, t->id) || restore_skips_index(r, t, ix) || !is_restored(c, l->from))
+            continue;
+        add_index(c, r, t, ix);
+        c->warn(c->arg, arena_printf(c->then->mem, "index %s is skipped too",
+                                     names_show_index(t, ix, c->then->mem)));
+    }
+}
+
+static bool is_in_skipped_index(const struct restore_spec *r, const struct ref_link *l)
+{
+    return l->ref->part == PART_INDEX &&
+           restore_skips_index(r, l->from->table, &l->from->table->indexes[l->ref->at]);
 }
 
 static void add_dependents(const struct restore_check *c, struct restore_spec *r, uint32_t id)
@@ -76,7 +152,8 @@ static enum status check_unneeded(const struct restore_check *c, const struct ob
             o = catalog_object_by_id(then, o->schema);
         /* A constraint trigger belongs to the table in its FROM too. */
         if ((l->ref->strength == REF_OWNER && l->from->trigger == NULL) || is_foreign_key ||
-            restore_skips(c->request, o->id) || !is_restored(c, o))
+            is_in_skipped_index(c->request, l) || restore_skips(c->request, o->id) ||
+            !is_restored(c, o))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                       "cannot skip %s %s, because %s %s needs it", object_noun(skipped),
@@ -85,6 +162,49 @@ static enum status check_unneeded(const struct restore_check *c, const struct ob
             err, skipped->sequence != NULL
                      ? "The sequence belongs to a skipped table. Skip both tables, or neither."
                      : "Skip both, or neither.");
+    }
+    return ST_OK;
+}
+
+/* Returns a restored object that names the index, or whose index it is attached to; or NULL. */
+static const struct object *user_of_index(const struct restore_check *c, const struct table *t,
+                                          const struct index *ix)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct table *parent = partition_parent(then, t);
+
+    for (size_t i = 0; parent != NULL && i < parent->n_indexes; i++) {
+        const struct object *o = catalog_object_by_id(then, parent->id);
+
+        if (partition_index(t, &parent->indexes[i]) == ix && is_restored(c, o) &&
+            !restore_skips(c->request, o->id) &&
+            !restore_skips_index(c->request, parent, &parent->indexes[i]))
+            return o;
+    }
+    for (const struct ref_link *l = refs_to(then, t->id); l != NULL; l = l->next) {
+        const struct object *o = l->from->policy != NULL || l->from->trigger != NULL
+                                     ? catalog_object_by_id(then, l->from->schema)
+                                     : l->from;
+
+        if (ref_index(then, l->from, l->ref) == ix && !is_in_skipped_index(c->request, l) &&
+            !restore_skips(c->request, o->id) && is_restored(c, o))
+            return o;
+    }
+    return NULL;
+}
+
+static enum status check_indexes_unneeded(const struct restore_check *c, const struct table *t,
+                                          struct err *err)
+{
+    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+        const struct object *user =
+            restore_skips_index(c->request, t, ix) ? user_of_index(c, t, ix) : NULL;
+
+        if (user != NULL)
+            return err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                           "cannot skip index %s, because %s %s needs it",
+                           names_show_index(t, ix, c->then->mem), object_noun(user),
+                           check_shown(c, user));
     }
     return ST_OK;
 }
@@ -133,12 +253,17 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                           "the restore has no table, view, function or domain %.*s to skip",
                           (int)strcspn(names, ","), names);
-            return err_hint(err, "Write its schema and name as SHOW CREATE prints them.");
+            return err_hint(err, "Write its schema and name as SHOW CREATE prints them. An index "
+                                 "can be skipped if it has an expression or a condition.");
         }
         names += len;
     }
     for (size_t i = 0; i < io->n_skipped; i++)
         add_dependents(c, io, io->skipped[i]);
+    for (size_t i = 0; i < io->n_skipped; i++)
+        add_dependent_indexes(c, io, io->skipped[i]);
+    for (size_t i = 0; i < then->n_tables; i++)
+        TRY(check_indexes_unneeded(c, then->tables[i], err));
     for (size_t i = 0; i < io->n_skipped; i++) {
         const struct object *o = catalog_object_by_id(then, io->skipped[i]);
 

@@ -78,6 +78,8 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r)
     buf_put_bytes(out, r->warnings);
     if (r->excludes_old_nodes)
         buf_put_bytes(out, bytes_str(r->regions));
+    if (r->n_skipped_index_ids > 0)
+        put_ids(out, r->skipped_indexes, r->n_skipped_index_ids);
 }
 
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
@@ -124,6 +126,7 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
     r.excludes_old_nodes = !rd.bad && strcmp(r.regions, REGIONS_NONE) == 0;
     if (r.excludes_old_nodes)
         r.regions = rd_text(&rd, mem);
+    r.skipped_indexes = read_ids(&rd, mem, &r.n_skipped_index_ids);
     if (rd.bad || format != REQUEST_FORMAT || flags > FLAGS_ALL || later > LATER_ALL ||
         r.kind < RESTORE_DATABASE || r.kind > RESTORE_REPLACE)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
@@ -144,6 +147,16 @@ static bool is_among(uint32_t id, const uint32_t *ids, size_t n)
 bool restore_skips(const struct restore_spec *r, uint32_t id)
 {
     return is_among(id, r->skipped, r->n_skipped);
+}
+
+bool restore_skips_index(const struct restore_spec *r, const struct table *t,
+                         const struct index *ix)
+{
+    for (size_t i = 0; i + 1 < r->n_skipped_index_ids; i += 2) {
+        if (r->skipped_indexes[i] == t->id && r->skipped_indexes[i + 1] == ix->id)
+            return true;
+    }
+    return false;
 }
 
 bool restore_has_schema(const struct restore_spec *r, uint32_t schema)

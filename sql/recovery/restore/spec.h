@@ -43,6 +43,8 @@ struct restore_spec {
     size_t n_tables;
     uint32_t *skipped; /* the source's ids of what a database is restored without */
     size_t n_skipped;
+    uint32_t *skipped_indexes; /* pairs of the source's ids: a table, and its index */
+    size_t n_skipped_index_ids;
     uint32_t *schemas; /* of RESTORE SCHEMA, the source's ids */
     size_t n_schemas;
     uint32_t role;     /* that asked for it, unless that is a superuser; else 0 */
@@ -60,6 +62,8 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
                                 struct err *err) MRD_CHECKED;
 
 bool restore_skips(const struct restore_spec *r, uint32_t id);
+bool restore_skips_index(const struct restore_spec *r, const struct table *t,
+                         const struct index *ix);
 /* Is the source's table with this id restored, or is it one of `objects`? */
 bool restore_spec_has(const struct restore_spec *r, uint32_t table);
 /* Does today's table with this id get the rows of one of `tables`? */
