@@ -1,5 +1,6 @@
 /* The indexes and constraints that a partition has because its parent has them. */
 #include "base/text.h"
+#include "sql/bind/routine.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
@@ -54,22 +55,38 @@ bool ddl_index_matches(const struct change *c, const struct table *t, const stru
     return same && (!ix->partial || same_column(c, t, ix->where, &parent->columns[want->where]));
 }
 
+static bool is_same_kind(const struct table *t, const struct index *ix, const struct table *parent,
+                         const struct index *wanted)
+{
+    return ix->constraint == wanted->constraint &&
+           (ix == table_primary_key(t)) == (wanted == table_primary_key(parent));
+}
+
+/* A constraint is not taken unasked, since it would be dropped with the parent's index. But in a
+ * restore, a partition that has nothing else had that one attached. */
+static struct index *index_to_adopt(struct building *b, const struct table *parent,
+                                    const struct index *wanted)
+{
+    struct index *other_kind = NULL;
+
+    for (struct index *ix = b->indexes; ix < b->indexes + b->t->n_indexes; ix++) {
+        if (ix->parent_link != 0 || ix->state != INDEX_PUBLIC ||
+            !ddl_index_matches(b->c, b->t, ix, parent, wanted))
+            continue;
+        if (is_same_kind(b->t, ix, parent, wanted))
+            return ix;
+        if (other_kind == NULL)
+            other_kind = ix;
+    }
+    return routine_bodies_are_checked(b->c->env->env) ? NULL : other_kind;
+}
+
 static enum status inherit_index(struct building *b, const struct table *parent,
                                  const struct index *wanted, struct err *err)
 {
-    struct index *own = NULL;
+    struct index *own = index_to_adopt(b, parent, wanted);
     enum status st = ST_OK;
 
-    for (size_t i = 0; own == NULL && i < b->t->n_indexes; i++) {
-        struct index *ix = &b->indexes[i];
-
-        /* A constraint is not taken unasked, since it would be dropped with the parent's index. */
-        if (ix->parent_link == 0 && ix->state == INDEX_PUBLIC &&
-            ix->constraint == wanted->constraint &&
-            (ix == table_primary_key(b->t)) == (wanted == table_primary_key(parent)) &&
-            ddl_index_matches(b->c, b->t, ix, parent, wanted))
-            own = ix;
-    }
     if (own == NULL)
         TRY(ddl_copy_index(b, parent, wanted, &own, err));
     own->parent_link = wanted->link;

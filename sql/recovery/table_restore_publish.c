@@ -7,6 +7,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check.h"
@@ -313,6 +314,18 @@ out:
     return st;
 }
 
+/* A table's key or index would adopt an equal one that a partition has of its own. So those of partitions
+ * are added last, from the top down. */
+static int round_of(const struct catalog *then, const struct dependent *d)
+{
+    bool is_inherited = d->kind == DEPENDENT_CONSTRAINT || d->kind == DEPENDENT_INDEX;
+    int depth = 0;
+
+    for (const struct table *t = d->object->table; is_inherited && t->partition_of != 0; depth++)
+        t = partition_parent(then, t);
+    return depth;
+}
+
 static enum status add_dependents(struct restore_run *run, struct err *err)
 {
     struct catalog *now = NULL;
@@ -322,8 +335,12 @@ static enum status add_dependents(struct restore_run *run, struct err *err)
     TRY(session_catalog(run->session, err));
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, run->then, now, &run->mem);
-    for (size_t i = 0; i < all.n; i++)
-        TRY(add_part(run, &all.items[i], err));
+    for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
+        for (size_t i = 0; i < all.n; i++) {
+            if (round_of(run->then, &all.items[i]) == round)
+                TRY(add_part(run, &all.items[i], err));
+        }
+    }
     /* Some were lost after the job began. The statement passes on only the new warnings. */
     for (size_t i = 0; i < all.n; i++) {
         if (all.items[i].kind == DEPENDENT_LOST)

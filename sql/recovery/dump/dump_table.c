@@ -159,13 +159,46 @@ static size_t last_column_of(const struct index *ix)
     return last;
 }
 
+/* Does nothing if `ix` is NULL or listed already. */
+static void append_index(const struct index **list, size_t *io_n, const struct index *ix)
+{
+    for (size_t i = 0; i < *io_n; i++) {
+        if (list[i] == ix)
+            return;
+    }
+    if (ix != NULL)
+        list[(*io_n)++] = ix;
+}
+
+/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
+ * attached indexes come first, in the order in which the parent's are created: the keys, and then
+ * the others. A partition that is printed alone may be attached later. */
+static size_t order_indexes(const struct dumper *d, const struct table *t,
+                            const struct index *out[CATALOG_INDEXES_MAX])
+{
+    const struct table *parent = partition_parent(d->catalog, t);
+    const struct index *above[CATALOG_INDEXES_MAX];
+    size_t n_above = parent != NULL ? order_indexes(d, parent, above) : 0, n = 0;
+
+    append_index(out, &n, table_has_row_id(t) ? NULL : &t->indexes[0]);
+    for (size_t i = 0; i < n_above; i++)
+        append_index(out, &n, is_key(parent, above[i]) ? partition_index(t, above[i]) : NULL);
+    for (size_t i = 0; i < n_above; i++)
+        append_index(out, &n, partition_index(t, above[i]));
+    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++)
+        append_index(out, &n, &t->indexes[i]);
+    return n;
+}
+
 static void put_constraints(const struct dumper *d, struct buf *out, const struct object *o)
 {
     const struct table *t = o->table;
     bool *postponed = d->postponed[dump_index_of(d, o)] + t->n_columns;
+    const struct index *ordered[CATALOG_INDEXES_MAX];
+    size_t n = order_indexes(d, t, ordered);
 
-    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
-        const struct index *ix = &t->indexes[i];
+    for (size_t i = 0; i < n; i++) {
+        const struct index *ix = ordered[i];
 
         if (!is_finished(d, t, ix) || !is_key(t, ix) || is_appended_later(d, o, last_column_of(ix)))
             continue;
@@ -516,27 +549,6 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     buf_fini(&sql);
 }
 
-/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
- * attached indexes come first, in the order in which the parent's are printed. */
-static size_t order_indexes(const struct dumper *d, const struct table *t,
-                            const struct index *out[CATALOG_INDEXES_MAX])
-{
-    const struct table *parent = dump_is_attached(d, t) ? partition_parent(d->catalog, t) : NULL;
-    size_t n_above = parent != NULL ? order_indexes(d, parent, out) : 0, n = 0;
-    uint64_t taken = table_has_row_id(t);
-
-    for (size_t i = 0; i < n_above + t->n_indexes; i++) {
-        const struct index *ix =
-            i < n_above ? partition_index(t, out[i]) : &t->indexes[i - n_above];
-
-        if (ix == NULL || (taken >> (ix - t->indexes) & 1) != 0)
-            continue;
-        taken |= UINT64_C(1) << (ix - t->indexes);
-        out[n++] = ix;
-    }
-    return n;
-}
-
 static void put_indexes(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
@@ -727,17 +739,27 @@ static void put_foreign_key(const struct dumper *d, const struct object *o,
     put_constraint_comment(d, o, k->id, k->name, about);
 }
 
-/* The partitions' own keys follow the table's, or those would adopt them. */
+static void put_table_key(const struct dumper *d, const struct object *o,
+                          const struct constraint *k)
+{
+    if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
+        !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
+        !refers_to_former_tree(d, o->table, k->foreign))
+        put_foreign_key(d, o, k, NULL);
+}
+
+/* A partition's own keys follow those of the table above it, or these would adopt them. */
 static void put_foreign_keys(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
 
-    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
-        if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
-            !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
-            !refers_to_former_tree(d, t, k->foreign) &&
-            (k->parent_id == 0 || !dump_is_attached(d, t)))
-            put_foreign_key(d, o, k, NULL);
+    for (size_t i = 0; !dump_is_attached(d, t) && i < t->n_constraints; i++) {
+        if (t->constraints[i].parent_id != 0)
+            put_table_key(d, o, &t->constraints[i]);
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].parent_id == 0)
+            put_table_key(d, o, &t->constraints[i]);
     }
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
         if (printed_partition(d, t, i) != NULL)

@@ -229,7 +229,8 @@ static bool uses_renamed_column(const struct search *s, const struct ref_link *l
     const struct refs all = refs_of(s->then, l->from);
     bool is_part = l->from->table != NULL && l->ref->part != PART_QUERY;
     bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
-    const struct refs some = is_part ? refs_of_part(all, l->ref->part, l->ref->at) : all;
+    const struct refs some =
+        is_part || l->ref->part == PART_DEFAULT ? refs_of_part(all, l->ref->part, l->ref->at) : all;
 
     for (size_t i = 0; i < some.n; i++) {
         const struct ref *r = &some.items[i];
@@ -325,25 +326,44 @@ static void add_users_of_column(struct search *s, const struct table *t, const s
     }
 }
 
-/* An attribute of a composite type, or a default of a view. */
-static void add_field(struct search *s, const struct ref_link *l, struct dependent d)
+static const struct column *column_by_name(const struct object *o, const char *name)
 {
-    size_t n, n_now;
-    const struct column *was = &object_columns(d.object, &n)[l->ref->at];
-    const struct column *is = object_columns(d.now, &n_now);
-    bool is_default = l->ref->part == PART_DEFAULT;
+    size_t n;
+    const struct column *all = object_columns(o, &n);
 
-    for (size_t i = 0; i < n_now; i++) {
-        if (!is[i].hidden && strcmp(is[i].name, was->name) == 0 &&
-            (!is_default || is[i].default_sql != NULL))
-            return;
+    for (size_t i = 0; i < n; i++) {
+        if (!all[i].hidden && strcmp(all[i].name, name) == 0)
+            return &all[i];
     }
+    return NULL;
+}
+
+static void add_attribute(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const char *name = d.object->composite->columns[l->ref->at].name;
+
     d.kind = DEPENDENT_LOST;
-    d.shown =
-        arena_printf(s->mem, "%s %s of %s", is_default ? "the default of column" : "attribute",
-                     was->name, shown(s, d.object));
-    if (is_default || d.object->composite != NULL)
+    d.shown = arena_printf(s->mem, "attribute %s of %s", name, shown(s, d.object));
+    if (column_by_name(d.now, name) == NULL)
         add(s, d);
+}
+
+/* The columns of a view keep their positions for as long as it exists. */
+static void add_view_default(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const struct column *was = &d.object->view->columns[l->ref->at];
+    const struct column *is = column_by_name(d.now, was->name);
+    bool is_same_view = s->r->same_cluster && d.now->id == d.object->id;
+    enum namesake found = NAMESAKE_NONE;
+
+    d.kind = DEPENDENT_DEFAULT;
+    d.at = l->ref->at;
+    d.shown = arena_printf(s->mem, "the default of column %s of %s", was->name, shown(s, d.object));
+    if (is == NULL || (is_same_view && is != &d.now->view->columns[d.at]))
+        d.why_lost = "a column that it uses was replaced or renamed";
+    else if (is->default_sql != NULL)
+        found = same_text(is->default_sql, was->default_sql) ? NAMESAKE_SAME : NAMESAKE_OTHER;
+    add_missing(s, l, d, found);
 }
 
 static void add_domain_check(struct search *s, const struct ref_link *l, struct dependent d)
@@ -475,8 +495,11 @@ static void add_referrer(struct search *s, const struct ref_link *l)
         add_rule(s, l, d);
     } else if (is_part && d.now != NULL && o->table != NULL) {
         add_part(s, l, d);
+    } else if (is_part && d.now != NULL && o->composite != NULL) {
+        add_attribute(s, l, d);
     } else if (is_part && d.now != NULL && o->domain == NULL) {
-        add_field(s, l, d);
+        if (o->view != NULL && l->ref->part == PART_DEFAULT)
+            add_view_default(s, l, d);
     } else if (d.now != NULL && l->ref->part == PART_CONSTRAINT) {
         add_domain_check(s, l, d);
     } else if (d.now == NULL && o->table != NULL && o->table->query == NULL &&
@@ -710,6 +733,19 @@ static void pick(void *arg, const struct dump_statement *statement)
         buf_printf(&p->sql, "%s;", statement->sql);
 }
 
+static const char *default_sql(const struct dependent *d, const struct pg_text_source *text)
+{
+    struct table of_view = {.name = d->object->name};
+    const struct table *t = d->object->table != NULL ? d->object->table : &of_view;
+
+    of_view.columns = object_columns(d->object, &of_view.n_columns);
+    return arena_printf(text->mem, "ALTER %s %s ALTER COLUMN %s SET DEFAULT %s",
+                        t == &of_view ? "VIEW" : "TABLE ONLY",
+                        names_show_full(text->catalog, d->object, text->mem),
+                        dump_ident(t->columns[d->at].name, text->mem),
+                        pg_default_text(text, t, &t->columns[d->at]));
+}
+
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o)
 {
     const struct pg_text_source text = {.catalog = o->catalog, .env = o->env, .mem = o->mem};
@@ -734,10 +770,7 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
                             names_show_full(o->catalog, d->item, o->mem),
                             pg_partition_bound_text(&text, d->item->table));
     case DEPENDENT_DEFAULT:
-        return arena_printf(o->mem, "ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT %s",
-                            names_show_full(o->catalog, d->object, o->mem),
-                            dump_ident(t->columns[d->at].name, o->mem),
-                            pg_default_text(&text, t, &t->columns[d->at]));
+        return default_sql(d, &text);
     case DEPENDENT_DOMAIN_CHECK:
         return arena_printf(o->mem, "ALTER DOMAIN %s ADD CONSTRAINT %s %s",
                             names_show_full(o->catalog, d->object, o->mem),
