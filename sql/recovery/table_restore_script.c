@@ -216,13 +216,14 @@ bool script_is_omitted(const void *arg, const struct dump_statement *statement)
     return g->run->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
 }
 
-static bool passes_own_rows(const struct catalog *c, const struct dump_statement *statement)
+static bool passes_own_rows(const struct restore_run *run, const struct dump_statement *statement)
 {
-    const struct refs some = refs_of_part(refs_of(c, statement->of), PART_INDEX,
+    const struct refs some = refs_of_part(refs_of(run->named, statement->of), PART_INDEX,
                                           (size_t)(statement->index - statement->table->indexes));
+    const struct copied_objects copied = restore_copied_objects(&run->request, run->named);
 
     for (size_t i = 0; i < some.n; i++) {
-        if (dump_taker_of_own_rows(c, statement->of, &some.items[i]) != NULL)
+        if (dump_mixed_type(&copied, statement->of, &some.items[i]) != 0)
             return true;
     }
     return false;
@@ -253,7 +254,7 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
          strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
          strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) != 0 && !statements_fail &&
          !(lacks_name && (g->run->request.n_schemas > 0 || is_optional(statement->of) ||
-                          passes_own_rows(g->run->named, statement)))))
+                          passes_own_rows(g->run, statement)))))
         return false;
     g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)

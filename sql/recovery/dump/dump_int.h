@@ -74,6 +74,8 @@ void dump_named_indexes(const struct dumper *d, const struct object *of, struct 
                         bool only_early);
 
 /* dump_table.c, in the order of the script */
+/* Is this default, generation expression or check of a table or domain left out? */
+bool dump_is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at);
 void dump_create_table(const struct dumper *d, const struct object *o);
 void dump_awaited_column(const struct dumper *d, const struct object *o, size_t i);
 /* Does nothing if the index exists by now, or its table does not. */

@@ -93,16 +93,19 @@ static void put_domain(const struct dumper *d, struct buf *out, const struct obj
                                 .domain_items = domain_is_over_items(d->catalog, domain),
                                 .collation = domain->collation};
     bool *postponed = arena_zalloc(d->mem, (domain->n_checks + 1) * sizeof *postponed);
+    bool has_default = domain->default_sql != NULL && !dump_is_lost(d, o, PART_DEFAULT, 0);
 
     d->postponed[dump_index_of(d, o)] = postponed;
     buf_printf(out, " AS %s", dump_type(d, &base));
-    postponed[0] = domain->default_sql != NULL &&
-                   (d->o->postpones_domain_parts || !dump_is_ready(d, o, PART_DEFAULT, 0));
-    if (domain->default_sql != NULL && !postponed[0])
+    postponed[0] =
+        has_default && (d->o->postpones_domain_parts || !dump_is_ready(d, o, PART_DEFAULT, 0));
+    if (has_default && !postponed[0])
         buf_printf(out, " DEFAULT %s", pg_domain_default_text(&d->text, domain));
     if (domain->not_null)
         buf_printf(out, " NOT NULL");
     for (size_t i = 0; i < domain->n_checks; i++) {
+        if (dump_is_lost(d, o, PART_CONSTRAINT, i))
+            continue;
         postponed[i + 1] = d->o->postpones_domain_parts || domain->checks[i].not_valid ||
                            !dump_is_ready(d, o, PART_CONSTRAINT, i);
         if (!postponed[i + 1])

@@ -42,13 +42,22 @@ static bool is_printed_whole(const struct dumper *d, uint32_t table)
     return is_whole;
 }
 
+/* Only the script of a restore makes copies. */
+static bool is_copied(const void *dumper, uint32_t id)
+{
+    const struct dumper *d = dumper;
+
+    return d->o->detach_partitions && dump_is_printed(d, id);
+}
+
 static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
 {
     bool is_skipped = d->o->n_skipped > 0 && dump_is_printed(d, key->parent); /* or a part of it */
 
     for (size_t i = 0; i < d->o->n_skipped; i++)
         is_skipped |= d->o->skipped[i] == key->parent;
-    return (d->o->omit_outside_parents || is_skipped) && !is_printed_whole(d, key->parent);
+    return ((d->o->omit_outside_parents || is_skipped) && !is_printed_whole(d, key->parent)) ||
+           dump_key_mixes_types(&(struct copied_objects){d->catalog, is_copied, d}, key);
 }
 
 /* Returns the constraint that interleaves the table as it is printed, or NULL. */
@@ -100,15 +109,12 @@ static void put_identity(const struct dumper *d, struct buf *out, const struct t
 
 /* Before release 0.3.0, DROP COLUMN ... CASCADE could drop a function, and only report that it had
  * dropped the defaults and checks that call it. For a restored copy, see dump_own_rows.h. */
-static bool is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
+bool dump_is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
 {
     const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
 
     for (const struct ref *r = some.items; some.n > 0 && r < some.items + some.n; r++) {
-        const struct object *taker =
-            d->o->detach_partitions ? dump_taker_of_own_rows(d->catalog, o, r) : NULL;
-
-        if (taker != NULL && !dump_is_printed(d, taker->id))
+        if (dump_mixed_type(&(struct copied_objects){d->catalog, is_copied, d}, o, r) != 0)
             return true;
         if (r->form == REF_CALL && r->id >= CATALOG_FIRST_ID &&
             ref_target(d->catalog, o, r) == NULL)
@@ -129,9 +135,10 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
         put_identity(d, out, t, c);
         return;
     }
-    if (c->generated_sql != NULL) {
+    if (c->generated_sql != NULL && !dump_is_lost(d, o, PART_GENERATED, i)) {
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
-    } else if (pg_has_default(c) && !is_lost(d, o, PART_DEFAULT, i)) {
+    } else if (c->generated_sql == NULL && pg_has_default(c) &&
+               !dump_is_lost(d, o, PART_DEFAULT, i)) {
         *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
@@ -210,7 +217,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
         const struct constraint *k = &t->constraints[i];
 
         if (k->kind != CONSTRAINT_CHECK || constraint_is_tentative(k) ||
-            is_lost(d, o, PART_CONSTRAINT, i))
+            dump_is_lost(d, o, PART_CONSTRAINT, i))
             continue;
         /* CREATE TABLE ignores NOT VALID. */
         postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
@@ -672,7 +679,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
             continue;
         if (postponed[t->n_columns + i])
             add_constraint(d, o, k, about_part(d, o, PART_CONSTRAINT, i));
-        if (k->kind == CONSTRAINT_CHECK ? !is_lost(d, o, PART_CONSTRAINT, i)
+        if (k->kind == CONSTRAINT_CHECK ? !dump_is_lost(d, o, PART_CONSTRAINT, i)
                                         : k == interleaving(d, t))
             put_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
     }

@@ -204,6 +204,18 @@ bool restore_creates(const struct restore_spec *r, const struct catalog *c, cons
     return restore_includes(r, c, o) || restore_spec_has(r, o->id);
 }
 
+static bool is_copied(const void *spec, uint32_t id)
+{
+    const struct restore_spec *r = spec;
+
+    return r->kind == RESTORE_DATABASE || restore_spec_has(r, id);
+}
+
+struct copied_objects restore_copied_objects(const struct restore_spec *r, const struct catalog *c)
+{
+    return (struct copied_objects){c, is_copied, r};
+}
+
 void restore_spec_add(struct restore_spec *r, const struct object *o)
 {
     if (o->table != NULL)

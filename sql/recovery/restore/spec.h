@@ -7,6 +7,7 @@
 #define MRD_SQL_RECOVERY_RESTORE_SPEC_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/recovery/dump/dump_own_rows.h"
 
 enum restore_kind {
     RESTORE_DATABASE = 1,
@@ -73,6 +74,8 @@ bool restore_includes(const struct restore_spec *r, const struct catalog *c,
                       const struct object *o);
 /* The same for an object of any kind, if tables or a schema are restored. */
 bool restore_creates(const struct restore_spec *r, const struct catalog *c, const struct object *o);
+/* Those of them that can be types or use them. The result borrows both arguments. */
+struct copied_objects restore_copied_objects(const struct restore_spec *r, const struct catalog *c);
 /* Adds an object of the source to `tables` or `objects`, which must have room. */
 void restore_spec_add(struct restore_spec *r, const struct object *o);
 /* Adds the partitions of its tables, at all levels and from any schema. */

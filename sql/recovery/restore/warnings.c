@@ -12,6 +12,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
+#include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/find_word.h"
 #include "sql/recovery/dump/dump_own_rows.h"
@@ -161,27 +162,56 @@ static void warn_of_mending(const struct restore_check *c, const struct object *
     }
 }
 
+static const char *part_shown(const struct restore_check *c, const struct object *o,
+                              const struct ref *r)
+{
+    if (r->part == PART_CONSTRAINT)
+        return arena_printf(c->then->mem, "constraint %s", ddl_part_name(o, r));
+    if (o->table == NULL)
+        return "the default";
+    return arena_printf(c->then->mem, "the %s of column %s",
+                        r->part == PART_DEFAULT ? "default" : "expression",
+                        o->table->columns[r->at].name);
+}
+
+static void warn_of_mixed_part(const struct restore_check *c, const struct object *o,
+                               const struct ref *r, uint32_t type)
+{
+    const struct catalog *then = c->then->catalog;
+    const struct object *taker = ref_target(then, o, r);
+    const char *why = type == o->id
+                          ? "takes only rows of today's table"
+                          : arena_printf(c->then->mem, "uses the original of type %s",
+                                         check_shown(c, catalog_object_by_id(then, type)));
+
+    c->warn(c->arg, arena_printf(c->then->mem, "%s of %s %s is not restored, because %s %s %s",
+                                 part_shown(c, o, r), object_noun(o), check_shown(c, o),
+                                 object_noun(taker), check_shown(c, taker), why));
+}
+
 /* The script leaves them out. */
 static void warn_of_own_rows(const struct restore_check *c, const struct object *o)
 {
-    const struct catalog *then = c->then->catalog;
-    const struct refs all = refs_of(then, o);
+    const struct copied_objects copied = restore_copied_objects(c->request, c->then->catalog);
+    const struct refs all = refs_of(c->then->catalog, o);
+    const struct table *t = o->table;
 
-    for (size_t i = 0; i < all.n; i++) {
-        const struct ref *r = &all.items[i];
-        const struct object *taker = dump_taker_of_own_rows(then, o, r);
-        const bool is_default = r->part == PART_DEFAULT;
+    for (const struct ref *r = all.items; all.n > 0 && r < all.items + all.n; r++) {
+        bool is_left_out =
+            r->part == PART_DEFAULT || r->part == PART_GENERATED || r->part == PART_CONSTRAINT;
+        uint32_t type = is_left_out ? dump_mixed_type(&copied, o, r) : 0;
 
-        if (taker != NULL && (is_default || r->part == PART_CONSTRAINT) &&
-            !restore_creates(c->request, then, taker))
-            c->warn(c->arg,
-                    arena_printf(c->then->mem,
-                                 "%s %s of table %s is not restored, because %s %s takes only rows "
-                                 "of today's table",
-                                 is_default ? "the default of column" : "constraint",
-                                 is_default ? o->table->columns[r->at].name
-                                            : o->table->constraints[r->at].name,
-                                 check_shown(c, o), object_noun(taker), check_shown(c, taker)));
+        if (type != 0)
+            warn_of_mixed_part(c, o, r, type);
+    }
+    for (size_t i = 0; t != NULL && !c->request->drop_foreign_keys && i < t->n_constraints; i++) {
+        const struct constraint *k = &t->constraints[i];
+
+        if (k->foreign != NULL && dump_key_mixes_types(&copied, k->foreign))
+            c->warn(c->arg, arena_printf(c->then->mem,
+                                         "foreign key %s of table %s is not restored, because the "
+                                         "table that it references has the original of its type",
+                                         k->name, check_shown(c, o)));
     }
 }
 
@@ -596,6 +626,8 @@ void check_warn(const struct restore_check *c)
 
         if (object_is_type(o))
             dump_each_need(c->then, o, warn_of_need, &needs);
+        if (o->domain != NULL)
+            warn_of_own_rows(c, o);
     }
     if (r->kind != RESTORE_DATABASE)
         warn_of_feedings(&needs);
