@@ -13,6 +13,8 @@
 #include "txn/core/keytree.h"
 #include "txn/run.h"
 
+enum { NOTE_OVERHEAD_BYTES = 64 }; /* about a stored key and its entry in the change index */
+
 enum action_kind { ACTION_LISTEN, ACTION_UNLISTEN, ACTION_UNLISTEN_ALL, ACTION_NOTIFY };
 
 struct action {
@@ -44,6 +46,10 @@ static enum status queue(struct session *s, enum action_kind kind, struct bytes 
     }
     if (q != NULL && q->bytes > MEMORY_POOL_EXEMPT && !memory_pool_admits(q->bytes, text.len))
         return memory_pool_refuse(err);
+    if (kind == ACTION_NOTIFY && tenancy_may_be_limited(&s->tenancy) &&
+        tenancy_charge_notification(&s->tenancy, NOTE_OVERHEAD_BYTES + text.len,
+                                    s->db->opts.history_ns, err) != ST_OK)
+        return ST_REJECT;
     if (q == NULL) {
         q = s->notifies = xcalloc(1, sizeof *q);
         keytree_init(&q->notes, NULL);

@@ -251,6 +251,17 @@ static bool is_tracked(const struct write_env *w, const struct index *ix)
     return w->table->changes && ix->primary;
 }
 
+/* No limit on a transaction's writes covers a private range. */
+static enum status charge_load(const struct write_env *w, struct bytes key, size_t value_len,
+                               struct err *err)
+{
+    const struct func_catalog *session = w->env != NULL ? w->env->catalog : NULL;
+
+    if (session == NULL || session->charge_load == NULL || !txn_is_private(w->txn, key))
+        return ST_OK;
+    return session->charge_load(session->arg, w->table->owner, key.len + value_len, err);
+}
+
 /* Writes the difference between the terms of two versions of a row. Either may be NULL. */
 static enum status change_terms(struct write_env *w, const struct index *ix, bool pk_moves,
                                 const struct datum *old, const struct datum *fresh, struct err *err)
@@ -277,6 +288,7 @@ static enum status change_terms(struct write_env *w, const struct index *ix, boo
         buf_reset(value);
         row_value(value, w->table, ix, fresh);
         TRY(row_term_key(key, w->table, ix, &is.items[i], fresh, err));
+        TRY(charge_load(w, buf_bytes(key), value->len, err));
         TRY(txn_put(w->txn, buf_bytes(key), buf_bytes(value), err));
     }
 out:
@@ -299,6 +311,7 @@ static enum status put_entry(struct write_env *w, const struct index *ix, const 
         TRY(write_check_row_text(w, row, w->pool->key.len + w->pool->value.len, err));
     if (ix->primary && !w->is_copy) /* a rewrite repeats an update as a delete and an insert */
         TRY(txn_begin_row(w->txn, buf_bytes(&w->pool->key), err));
+    TRY(charge_load(w, buf_bytes(&w->pool->key), w->pool->value.len, err));
     TRY((is_tracked(w, ix) ? txn_put_tracked : txn_put)(w->txn, buf_bytes(&w->pool->key),
                                                         buf_bytes(&w->pool->value), err));
 out:

@@ -637,6 +637,7 @@ void session_open_facts(struct session *s)
                                      .reset_usage = session_reset_usage,
                                      .size = session_size,
                                      .check_storage = session_check_growth,
+                                     .charge_load = session_charge_load,
                                      .cache_call = session_cache_call,
                                      .partitions = partitions,
                                      .blockers = blockers,

@@ -128,6 +128,14 @@ enum status session_check_growth(void *session, uint32_t table, struct err *err)
     return c.st;
 }
 
+enum status session_charge_load(void *session, uint32_t owner, size_t bytes, struct err *err)
+{
+    struct session *s = session;
+
+    return tenancy_may_be_limited(&s->tenancy) ? tenancy_charge_load(&s->tenancy, owner, bytes, err)
+                                               : ST_OK;
+}
+
 /* Sizes */
 
 static enum status find_database(const struct catalog *all, const struct func_named *of,

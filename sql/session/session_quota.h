@@ -25,6 +25,9 @@ void session_throttle(void *session);
 
 /* Implements func_catalog.check_storage. */
 enum status session_check_growth(void *session, uint32_t table, struct err *err) MRD_CHECKED;
+/* Implements func_catalog.charge_load. */
+enum status session_charge_load(void *session, uint32_t owner, size_t bytes,
+                                struct err *err) MRD_CHECKED;
 /* Implements func_catalog.size. */
 enum status session_size(void *session, enum func_size what, const struct func_named *of,
                          int64_t *out_bytes, struct err *err) MRD_CHECKED;

@@ -346,6 +346,7 @@ static void forget_txn(struct session *s)
     txn_free(s->txn);
     s->txn = NULL;
     own_sequences_end_txn(&s->own_sequences, s->db->sequences);
+    tenancy_end_loads(&s->tenancy);
     s->as_of = 0;
     session_end_txn_locks(s);
 }
@@ -532,6 +533,7 @@ static enum status commit_txn(struct session *s, struct err *err)
     if (has_left || leave_commit(s)) {
         deferred_forget(&s->deferred);
         moved_forget(&s->moved);
+        tenancy_end_loads(&s->tenancy);
         own_sequences_end_txn(&s->own_sequences, s->db->sequences);
         catch_up_clear(&s->catch_up);
         pending_builds_clear(&s->pending_builds); /* all were rolled back */

@@ -274,6 +274,8 @@ struct func_catalog {
                         int64_t *out_bytes, struct err *err);
     /* Returns 53400 if the table's owner or its database has no storage left. */
     enum status (*check_storage)(void *arg, uint32_t table, struct err *err);
+    /* Counts bytes written into a private range of a table of `owner`. 53400 above a quota. */
+    enum status (*charge_load)(void *arg, uint32_t owner, size_t bytes, struct err *err);
     /* Discards statement statistics on all nodes. An argument of 0 matches everything. */
     enum status (*reset_statements)(void *arg, int64_t role_oid, int64_t database_oid,
                                     int64_t fingerprint, struct err *err);

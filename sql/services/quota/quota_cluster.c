@@ -156,8 +156,7 @@ static void survey(struct quotas *q, int64_t interval_ns, struct survey *out)
 
 /* Rounds */
 
-/* Returns the tenant with both locks held, or NULL if it no longer exists. */
-static struct tenant *lock_tenant(struct quotas *q, uint32_t id)
+struct tenant *quotas_lock_tenant(struct quotas *q, uint32_t id)
 {
     struct tenant *t;
 
@@ -170,7 +169,7 @@ static struct tenant *lock_tenant(struct quotas *q, uint32_t id)
     return t;
 }
 
-static void unlock_tenant(struct quotas *q, struct tenant *t)
+void quotas_unlock_tenant(struct quotas *q, struct tenant *t)
 {
     pthread_mutex_unlock(&t->mu);
     pthread_mutex_unlock(&q->mu);
@@ -180,14 +179,14 @@ static void unlock_tenant(struct quotas *q, struct tenant *t)
 static void share_statements(struct quotas *q, const struct surveyed *s)
 {
     double own = (double)s->own.requests_per_s, others = (double)s->others.requests_per_s;
-    struct tenant *t = lock_tenant(q, s->id);
+    struct tenant *t = quotas_lock_tenant(q, s->id);
     double limit;
 
     if (t == NULL)
         return;
     limit = (double)t->limits[QUOTA_STATEMENTS];
     t->allowance = own + others <= limit ? limit - others : limit * own / fmax(own + others, 1);
-    unlock_tenant(q, t);
+    quotas_unlock_tenant(q, t);
 }
 
 static enum status measure(struct quotas *q, uint32_t id, const struct txn_patience *how,
@@ -195,21 +194,21 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
 {
     struct size_meter m = {.space = q->space, .how = *how};
     struct catalog *all = catalog_cache_last(q->cache);
-    struct tenant *t = lock_tenant(q, id);
+    struct tenant *t = quotas_lock_tenant(q, id);
     int64_t start = mono_now(), start_cpu = thread_cpu_ns(), end, pause_ns;
     enum status st;
 
     if (t != NULL) {
         t->was_written = false;
-        unlock_tenant(q, t);
+        quotas_unlock_tenant(q, t);
     }
-    st = all == NULL ? ST_OK : size_of_tenant(&m, all, id, err);
+    st = all == NULL ? ST_OK : size_against_quota(&m, all, id, err);
     end = mono_now();
     /* Waiting for distant nodes costs little, so it counts only once. */
     pause_ns = (thread_cpu_ns() - start_cpu) * MEASURE_ONE_IN + (end - start);
     catalog_unref(all);
     *out_bytes = (int64_t)m.bytes;
-    t = lock_tenant(q, id);
+    t = quotas_lock_tenant(q, id);
     if (t == NULL)
         return st;
     if (st == ST_OK || *out_bytes > t->stored_bytes) /* a partial sum is a lower bound */
@@ -217,7 +216,7 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
     *out_bytes += t->temp_bytes;
     t->was_written |= st != ST_OK;
     t->measure_after_mono = end + (int64_t)fmin((double)pause_ns, (double)MEASURE_MAX_S * NS_PER_S);
-    unlock_tenant(q, t);
+    quotas_unlock_tenant(q, t);
     return st;
 }
 

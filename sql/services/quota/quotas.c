@@ -166,7 +166,7 @@ void quotas_refresh(struct quotas *q)
 
 /* Sessions */
 
-static enum status refuse_locked(struct quotas *q, struct tenant *t, enum quota_kind kind,
+enum status tenant_refuse_locked(struct quotas *q, struct tenant *t, enum quota_kind kind,
                                  struct err *err)
 {
     static const char *const advice[QUOTA_KINDS] = {
@@ -182,7 +182,7 @@ static enum status refuse_locked(struct quotas *q, struct tenant *t, enum quota_
                   "%s \"%s\" exceeds its quota: %s = %" PRId64, t->is_role ? "role" : "database",
                   t->name, quota_name(kind), (int64_t)t->limits[kind]);
     if (err != NULL && kind == QUOTA_STORAGE)
-        (void)err_detail(err, "Its tables hold %" PRId64 " bytes.",
+        (void)err_detail(err, "Its tables and their statistics hold %" PRId64 " bytes.",
                          t->stored_bytes + t->temp_bytes);
     return err == NULL
                ? ST_REJECT
@@ -207,7 +207,7 @@ static enum status connect_to(struct quotas *q, uint32_t id, struct tenant **out
     limit = t->limits[QUOTA_CONNECTIONS];
     if (limit != QUOTA_UNLIMITED && (n > limit || n + quotas_remote_connections(q, id) > limit)) {
         pthread_mutex_lock(&t->mu);
-        st = refuse_locked(q, t, QUOTA_CONNECTIONS, err);
+        st = tenant_refuse_locked(q, t, QUOTA_CONNECTIONS, err);
         pthread_mutex_unlock(&t->mu);
     }
     return st;
@@ -236,6 +236,7 @@ void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database)
 
 void tenancy_close(struct tenancy *t)
 {
+    tenancy_end_loads(t);
     if (t->cpu_ns != 0)
         tenancy_charge_cpu(t); /* for its last statement */
     for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
@@ -278,7 +279,7 @@ static enum status count_statement(struct quotas *q, struct tenant *t, struct er
         t->tokens--;
         t->n_statements++;
     } else if (t->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED) {
-        st = refuse_locked(q, t, QUOTA_STATEMENTS, err);
+        st = tenant_refuse_locked(q, t, QUOTA_STATEMENTS, err);
     }
     pthread_mutex_unlock(&t->mu);
     return st;
@@ -294,7 +295,7 @@ enum status tenancy_admit(struct tenancy *t, struct err *err)
     tenancy_charge_cpu(t);
     if (t->resume_mono != 0 && t->resume_mono - mono_now() > CPU_WAIT_MAX_S * (int64_t)NS_PER_S) {
         pthread_mutex_lock(&t->throttled_by->mu);
-        st = refuse_locked(t->quotas, t->throttled_by, QUOTA_CPU, err);
+        st = tenant_refuse_locked(t->quotas, t->throttled_by, QUOTA_CPU, err);
         pthread_mutex_unlock(&t->throttled_by->mu);
     }
 out:
@@ -343,7 +344,7 @@ static enum status check_storage(struct quotas *q, struct tenant *t, struct err 
     pthread_mutex_lock(&t->mu);
     t->was_written = true;
     if (tenant_is_full_locked(t))
-        st = refuse_locked(q, t, QUOTA_STORAGE, err);
+        st = tenant_refuse_locked(q, t, QUOTA_STORAGE, err);
     pthread_mutex_unlock(&t->mu);
     return st;
 }

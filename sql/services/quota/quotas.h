@@ -33,6 +33,12 @@ int64_t quotas_round(struct quotas *q, const bool *stop);
 /* Answers another node. Returns false if the question is of another kind. */
 bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out);
 
+/* What an open transaction has loaded for one tenant. */
+struct load_charge {
+    uint32_t tenant;
+    int64_t bytes;
+};
+
 /* A session's tenants. Zeroed memory is a session that is exempt. Owner: the session. */
 struct tenancy {
     struct quotas *quotas;
@@ -42,7 +48,11 @@ struct tenancy {
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
     int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
     struct tenant *throttled_by;
-    int64_t temp_bytes;      /* its part of tenant.temp_bytes */
+    int64_t temp_bytes; /* its part of tenant.temp_bytes */
+    struct {
+        ARRAY_OF(struct load_charge)
+    } loads;                 /* its parts of tenant.load_bytes */
+    int64_t uncharged_bytes; /* loaded since the last charge */
     bool has_limited_change; /* its open transaction has made a change under --max-definitions */
 };
 
@@ -69,6 +79,16 @@ enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err 
 /* Sets the size of the session's spilled temporary tables, which must be 0 at tenancy_close().
  * Returns 53400, and changes nothing, if they would grow above a storage quota. */
 enum status tenancy_charge_temp(struct tenancy *t, int64_t bytes, struct err *err) MRD_CHECKED;
+/* Counts bytes that the open transaction has written into a table of `owner`, where no measurement
+ * sees them before the commit. Returns 53400 if all such loads on this node exceed a quota. */
+enum status tenancy_charge_load(struct tenancy *t, uint32_t owner, size_t bytes,
+                                struct err *err) MRD_CHECKED;
+/* The transaction has ended. */
+void tenancy_end_loads(struct tenancy *t);
+/* Counts a notification, which is stored for `history_ns`. Returns 53400, and counts nothing, if a
+ * tenant sends more than its storage quota in that time. */
+enum status tenancy_charge_notification(struct tenancy *t, size_t bytes, int64_t history_ns,
+                                        struct err *err) MRD_CHECKED;
 
 enum { TENANT_NAME_MAX = 64 };
 

@@ -1,5 +1,5 @@
 /*
- * quotas_int.h - what quotas.c and quota_cluster.c share.
+ * quotas_int.h - what the files of this directory share.
  */
 #ifndef MRD_SQL_QUOTAS_INT_H
 #define MRD_SQL_QUOTAS_INT_H
@@ -30,8 +30,11 @@ struct tenant {
     int64_t refilled_mono;
     int64_t cpu_paid_mono; /* when the CPU used so far is paid for, at the tenant's share */
     int64_t stored_bytes, measure_after_mono;
-    bool was_written;   /* since stored_bytes was measured */
-    int64_t temp_bytes; /* the spilled temporary tables of its sessions on this node */
+    bool was_written;      /* since stored_bytes was measured */
+    int64_t temp_bytes;    /* the spilled temporary tables of its sessions on this node */
+    int64_t load_bytes;    /* what open transactions on this node have loaded into its tables */
+    double notified_bytes; /* its notifications from this node that were stored at notified_mono */
+    int64_t notified_mono;
 };
 
 struct quotas {
@@ -54,6 +57,12 @@ struct tenant *quotas_find_locked(const struct quotas *q, uint32_t id);
 bool tenant_is_limited(const struct tenant *t);
 /* Returns whether it is above its storage quota. The caller holds t->mu. */
 bool tenant_is_full_locked(const struct tenant *t);
+/* Counts a refusal, and returns it. The caller holds t->mu. */
+enum status tenant_refuse_locked(struct quotas *q, struct tenant *t, enum quota_kind kind,
+                                 struct err *err) MRD_CHECKED;
+/* Returns the tenant with both locks held, or NULL if it no longer exists. */
+struct tenant *quotas_lock_tenant(struct quotas *q, uint32_t id);
+void quotas_unlock_tenant(struct quotas *q, struct tenant *t);
 /* Returns the tenant's connections on the other nodes. */
 int64_t quotas_remote_connections(struct quotas *q, uint32_t id);
 

@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
+#include "sql/services/stats/stats.h"
 #include "txn/admin/span_size.h"
 
 static void add_value(void *meter, struct bytes value)
@@ -80,18 +81,42 @@ static bool is_in_closed_database(const struct catalog *all, const struct object
     return true;
 }
 
+static bool is_of_tenant(const struct catalog *all, const struct object *o, uint32_t id)
+{
+    return o->table != NULL &&
+           ((o->owner == id && !is_in_closed_database(all, o)) || catalog_home(all, o) == id);
+}
+
+static void collect_tables(struct size_meter *m, const struct catalog *all, uint32_t id,
+                           struct spans *io, struct err *err)
+{
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (is_of_tenant(all, o, id))
+            collect(m, o->table, 0, o->table->n_indexes, io, err);
+    }
+}
+
 enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint32_t id,
                            struct err *err)
 {
     struct spans spans = {0};
 
     arena_init(&spans.mem, 0);
-    for (size_t i = 0; i < all->n_objects; i++) {
-        const struct object *o = &all->objects[i];
+    collect_tables(m, all, id, &spans, err);
+    return measure_and_free(m, &spans, err);
+}
 
-        if (o->table != NULL &&
-            ((o->owner == id && !is_in_closed_database(all, o)) || catalog_home(all, o) == id))
-            collect(m, o->table, 0, o->table->n_indexes, &spans, err);
+/* Statistics hold values of rows, and outlive them. */
+enum status size_against_quota(struct size_meter *m, const struct catalog *all, uint32_t id,
+                               struct err *err)
+{
+    struct spans spans = {0};
+
+    arena_init(&spans.mem, 0);
+    collect_tables(m, all, id, &spans, err);
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (is_of_tenant(all, o, id))
+            *ARRAY_PUSH(&spans) = stats_columns_span(o->id, &spans.mem);
     }
     return measure_and_free(m, &spans, err);
 }

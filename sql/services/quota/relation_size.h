@@ -24,6 +24,9 @@ enum status size_of_indexes(struct size_meter *m, const struct table *t, size_t 
  * all databases. */
 enum status size_of_tenant(struct size_meter *m, const struct catalog *all, uint32_t id,
                            struct err *err) MRD_CHECKED;
+/* The same, with the statistics of those tables. */
+enum status size_against_quota(struct size_meter *m, const struct catalog *all, uint32_t id,
+                               struct err *err) MRD_CHECKED;
 /* Measures the descriptors of the database and of all objects in it. */
 void size_of_descriptors(struct size_meter *m, const struct catalog *all,
                          const struct object *database);

@@ -3,6 +3,7 @@
 
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "sql/catalog/row.h"
 #include "sql/expr/expr_wire.h"
 
@@ -45,6 +46,18 @@ static void table_key(struct buf *key, unsigned index, uint32_t table)
 {
     put_prefix(key, index);
     key_put_int(key, table, KEY_ASC);
+}
+
+struct key_span stats_columns_span(uint32_t table, struct arena *mem)
+{
+    struct buf start = {0}, end = {0};
+    bool has_end;
+
+    table_key(&start, INDEX_COLUMNS, table);
+    table_key(&end, INDEX_COLUMNS, table);
+    has_end = key_prefix_end(&end);
+    ASSERT(has_end);
+    return (struct key_span){buf_finish_bytes(&start, mem), buf_finish_bytes(&end, mem)};
 }
 
 /* Values */

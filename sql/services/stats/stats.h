@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_STATS_H
 #define MRD_SQL_STATS_H
 
+#include "base/key_span.h"
 #include "sql/catalog/catalog.h"
 
 enum {
@@ -56,6 +57,8 @@ double stats_share_below(const struct column_stats *c, struct bytes key);
 /* In the system tables. Columns that `s` does not have stay as they were. */
 enum status stats_put(struct txn *t, const struct table_stats *s, struct err *err) MRD_CHECKED;
 enum status stats_delete(struct txn *t, uint32_t table, struct err *err) MRD_CHECKED;
+/* Returns the keys that hold the statistics of the table's columns, in mem. */
+struct key_span stats_columns_span(uint32_t table, struct arena *mem);
 /* Calls fn for each table that has statistics: its rows, and when they were counted. */
 enum status stats_each(struct txn *t, void (*fn)(void *arg, const struct table_stats *s), void *arg,
                        struct err *err) MRD_CHECKED;
