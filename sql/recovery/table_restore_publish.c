@@ -314,8 +314,8 @@ out:
     return st;
 }
 
-/* A table's key or index would adopt an equal one that a partition has of its own. So those of partitions
- * are added last, from the top down. */
+/* A table's key or index would adopt an equal one that a partition has of its own. So those of
+ * partitions are added last, from the top down. */
 static int round_of(const struct catalog *then, const struct dependent *d)
 {
     bool is_inherited = d->kind == DEPENDENT_CONSTRAINT || d->kind == DEPENDENT_INDEX;

@@ -11,8 +11,8 @@ bool pg_may_recur(const struct object *o)
     return o != NULL && (o->function != NULL || object_is_matview(o));
 }
 
-/* Adds those that `o` names in this part, from the id `first` on. Returns whether one of them is not
- * older than `o`. */
+/* Adds those that `o` names in this part, from the id `first` on. Returns whether one of them is
+ * not older than `o`. */
 static bool add_needs(const struct catalog *c, const struct object *o, enum ref_part part,
                       uint32_t first, struct uses *io)
 {

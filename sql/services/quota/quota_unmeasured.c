@@ -1,7 +1,7 @@
 /*
  * Storage that no measurement of tables sees: open loads and notifications. Each has the storage
- * quota to itself. If they counted with the tables, a table could not be emptied and loaded again in
- * one transaction, and a trigger that notifies could keep a full tenant from deleting rows.
+ * quota to itself. If they counted with the tables, a table could not be emptied and loaded again
+ * in one transaction, and a trigger that notifies could keep a full tenant from deleting rows.
  */
 #include <inttypes.h>
 #include <math.h>
