@@ -69,6 +69,15 @@ void dump_create_all(const struct dumper *d);
 bool dump_comes_last(const struct dumper *d, const struct object *o);
 /* Does everything exist by now that a default or a check of the table or domain names? */
 bool dump_is_ready(const struct dumper *d, const struct object *of, enum ref_part part, size_t at);
+/* Lists the table's indexes in the order of their creation, and returns their number. */
+size_t dump_order_indexes(const struct dumper *d, const struct table *t,
+                          const struct index *out[CATALOG_INDEXES_MAX]);
+/* An exclusion constraint may call functions, so it is printed when an index would be. */
+static inline bool dump_is_key(const struct table *t, const struct index *ix)
+{
+    return (ix->constraint && ix->exclusion == NULL) || ix == table_primary_key(t);
+}
+
 /* Creates the indexes that the references name; `only_early`: those of a CREATE statement. */
 void dump_named_indexes(const struct dumper *d, const struct object *of, struct refs refs,
                         bool only_early);

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 #include "sql/recovery/dump/dump_int.h"
@@ -498,4 +499,35 @@ void dump_create_all(const struct dumper *d)
                 create_with_needs(d, o);
         }
     }
+}
+
+/* Does nothing if `ix` is NULL or listed already. */
+static void append_index(const struct index **list, size_t *io_n, const struct index *ix)
+{
+    for (size_t i = 0; i < *io_n; i++) {
+        if (list[i] == ix)
+            return;
+    }
+    if (ix != NULL)
+        list[(*io_n)++] = ix;
+}
+
+/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
+ * attached indexes come first, in the order in which the parent's are created: the keys, and then
+ * the others. A partition that is printed alone may be attached later. */
+size_t dump_order_indexes(const struct dumper *d, const struct table *t,
+                          const struct index *out[CATALOG_INDEXES_MAX])
+{
+    const struct table *parent = partition_parent(d->catalog, t);
+    const struct index *above[CATALOG_INDEXES_MAX];
+    size_t n_above = parent != NULL ? dump_order_indexes(d, parent, above) : 0, n = 0;
+
+    append_index(out, &n, table_has_row_id(t) ? NULL : &t->indexes[0]);
+    for (size_t i = 0; i < n_above; i++)
+        append_index(out, &n, dump_is_key(parent, above[i]) ? partition_index(t, above[i]) : NULL);
+    for (size_t i = 0; i < n_above; i++)
+        append_index(out, &n, partition_index(t, above[i]));
+    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++)
+        append_index(out, &n, &t->indexes[i]);
+    return n;
 }

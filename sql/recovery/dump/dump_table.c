@@ -70,12 +70,6 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
     return NULL;
 }
 
-/* An exclusion constraint may call functions, so it is printed when an index would be. */
-static bool is_key(const struct table *t, const struct index *ix)
-{
-    return (ix->constraint && ix->exclusion == NULL) || ix == table_primary_key(t);
-}
-
 /* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
  * printed, ATTACH would give it to that partition, whose rows may violate it. */
 static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
@@ -166,48 +160,18 @@ static size_t last_column_of(const struct index *ix)
     return last;
 }
 
-/* Does nothing if `ix` is NULL or listed already. */
-static void append_index(const struct index **list, size_t *io_n, const struct index *ix)
-{
-    for (size_t i = 0; i < *io_n; i++) {
-        if (list[i] == ix)
-            return;
-    }
-    if (ix != NULL)
-        list[(*io_n)++] = ix;
-}
-
-/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
- * attached indexes come first, in the order in which the parent's are created: the keys, and then
- * the others. A partition that is printed alone may be attached later. */
-static size_t order_indexes(const struct dumper *d, const struct table *t,
-                            const struct index *out[CATALOG_INDEXES_MAX])
-{
-    const struct table *parent = partition_parent(d->catalog, t);
-    const struct index *above[CATALOG_INDEXES_MAX];
-    size_t n_above = parent != NULL ? order_indexes(d, parent, above) : 0, n = 0;
-
-    append_index(out, &n, table_has_row_id(t) ? NULL : &t->indexes[0]);
-    for (size_t i = 0; i < n_above; i++)
-        append_index(out, &n, is_key(parent, above[i]) ? partition_index(t, above[i]) : NULL);
-    for (size_t i = 0; i < n_above; i++)
-        append_index(out, &n, partition_index(t, above[i]));
-    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++)
-        append_index(out, &n, &t->indexes[i]);
-    return n;
-}
-
 static void put_constraints(const struct dumper *d, struct buf *out, const struct object *o)
 {
     const struct table *t = o->table;
     bool *postponed = d->postponed[dump_index_of(d, o)] + t->n_columns;
     const struct index *ordered[CATALOG_INDEXES_MAX];
-    size_t n = order_indexes(d, t, ordered);
+    size_t n = dump_order_indexes(d, t, ordered);
 
     for (size_t i = 0; i < n; i++) {
         const struct index *ix = ordered[i];
 
-        if (!is_finished(d, t, ix) || !is_key(t, ix) || is_appended_later(d, o, last_column_of(ix)))
+        if (!is_finished(d, t, ix) || !dump_is_key(t, ix) ||
+            is_appended_later(d, o, last_column_of(ix)))
             continue;
         begin_element(out);
         buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
@@ -369,7 +333,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     put_column(d, &sql, o, i);
     dump_emit_buf(d, &sql);
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (is_finished(d, t, ix) && is_key(t, ix) && last_column_of(ix) == i)
+        if (is_finished(d, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
                       dump_ident(ix->name, d->mem), pg_key_text_with_options(&d->text, t, ix));
     }
@@ -522,7 +486,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     struct buf sql = {0};
 
     if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_finished(d, t, ix) ||
-        is_key(t, ix) || (*printed >> at & 1) != 0)
+        dump_is_key(t, ix) || (*printed >> at & 1) != 0)
         return;
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
@@ -560,7 +524,7 @@ static void put_indexes(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
     const struct index *ordered[CATALOG_INDEXES_MAX];
-    size_t n = order_indexes(d, t, ordered);
+    size_t n = dump_order_indexes(d, t, ordered);
 
     for (size_t i = 0; i < n; i++) {
         const struct index *ix = ordered[i];
@@ -568,7 +532,7 @@ static void put_indexes(const struct dumper *d, const struct object *o)
 
         if (!is_finished(d, t, ix))
             continue;
-        if (is_key(t, ix))
+        if (dump_is_key(t, ix))
             put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
         if (text != NULL)

@@ -46,6 +46,8 @@ struct dependents {
 /* Lists them in mem, apart from what the request restores. */
 struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
                                           const struct catalog *now, struct arena *mem);
+/* Returns the name of a policy or trigger. */
+const char *dependent_rule_name(const struct object *rule);
 /* Says that it is not restored, and why if that is known. */
 const char *dependent_warning(const struct dependent *d, struct arena *mem);
 /* Do the names of its statements mean the same in the later catalog `now`, and may it be added? */
