@@ -7,6 +7,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check.h"
@@ -296,10 +297,11 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     run->guard.part = d;
     if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
         added = restore_sql_with_warnings(run, sql, err);
+    else if (d->kind == DEPENDENT_INDEX)
+        added = restore_build_index(run, sql, run->then, d->object->table,
+                                    &d->object->table->indexes[d->at], d->now->id, err);
     else
-        added = restore_index_sql(
-            run, sql, run->then, d->object->table,
-            d->kind == DEPENDENT_INDEX ? &d->object->table->indexes[d->at] : NULL, err);
+        added = restore_index_sql(run, sql, run->then, d->object->table, NULL, err);
     if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
         added = check_policy(run, d, err);
     if (added == ST_OK)
@@ -312,6 +314,18 @@ out:
     return st;
 }
 
+/* A table's key or index would adopt an equal one that a partition has of its own. So those of
+ * partitions are added last, from the top down. */
+static int round_of(const struct catalog *then, const struct dependent *d)
+{
+    bool is_inherited = d->kind == DEPENDENT_CONSTRAINT || d->kind == DEPENDENT_INDEX;
+    int depth = 0;
+
+    for (const struct table *t = d->object->table; is_inherited && t->partition_of != 0; depth++)
+        t = partition_parent(then, t);
+    return depth;
+}
+
 static enum status add_dependents(struct restore_run *run, struct err *err)
 {
     struct catalog *now = NULL;
@@ -321,8 +335,12 @@ static enum status add_dependents(struct restore_run *run, struct err *err)
     TRY(session_catalog(run->session, err));
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, run->then, now, &run->mem);
-    for (size_t i = 0; i < all.n; i++)
-        TRY(add_part(run, &all.items[i], err));
+    for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
+        for (size_t i = 0; i < all.n; i++) {
+            if (round_of(run->then, &all.items[i]) == round)
+                TRY(add_part(run, &all.items[i], err));
+        }
+    }
     /* Some were lost after the job began. The statement passes on only the new warnings. */
     for (size_t i = 0; i < all.n; i++) {
         if (all.items[i].kind == DEPENDENT_LOST)
@@ -401,6 +419,7 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
         d.found_in = now = catalog_ref(run->session->catalog);
         d.now = restore_namesake(run->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
+            restore_skips_index(&run->request, t, &t->indexes[i]) ||
             (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
             continue;
         d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);

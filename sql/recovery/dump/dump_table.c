@@ -42,13 +42,22 @@ static bool is_printed_whole(const struct dumper *d, uint32_t table)
     return is_whole;
 }
 
+/* Only the script of a restore makes copies. */
+static bool is_copied(const void *dumper, uint32_t id)
+{
+    const struct dumper *d = dumper;
+
+    return d->o->detach_partitions && dump_is_printed(d, id);
+}
+
 static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
 {
     bool is_skipped = d->o->n_skipped > 0 && dump_is_printed(d, key->parent); /* or a part of it */
 
     for (size_t i = 0; i < d->o->n_skipped; i++)
         is_skipped |= d->o->skipped[i] == key->parent;
-    return (d->o->omit_outside_parents || is_skipped) && !is_printed_whole(d, key->parent);
+    return ((d->o->omit_outside_parents || is_skipped) && !is_printed_whole(d, key->parent)) ||
+           dump_key_mixes_types(&(struct copied_objects){d->catalog, is_copied, d}, key);
 }
 
 /* Returns the constraint that interleaves the table as it is printed, or NULL. */
@@ -59,12 +68,6 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
             return is_omitted(d, k->foreign) ? NULL : k;
     }
     return NULL;
-}
-
-/* An exclusion constraint may call functions, so it is printed when an index would be. */
-static bool is_key(const struct table *t, const struct index *ix)
-{
-    return (ix->constraint && ix->exclusion == NULL) || ix == table_primary_key(t);
 }
 
 /* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
@@ -100,15 +103,12 @@ static void put_identity(const struct dumper *d, struct buf *out, const struct t
 
 /* Before release 0.3.0, DROP COLUMN ... CASCADE could drop a function, and only report that it had
  * dropped the defaults and checks that call it. For a restored copy, see dump_own_rows.h. */
-static bool is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
+bool dump_is_lost(const struct dumper *d, const struct object *o, enum ref_part part, size_t at)
 {
     const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
 
     for (const struct ref *r = some.items; some.n > 0 && r < some.items + some.n; r++) {
-        const struct object *taker =
-            d->o->detach_partitions ? dump_taker_of_own_rows(d->catalog, o, r) : NULL;
-
-        if (taker != NULL && !dump_is_printed(d, taker->id))
+        if (dump_mixed_type(&(struct copied_objects){d->catalog, is_copied, d}, o, r) != 0)
             return true;
         if (r->form == REF_CALL && r->id >= CATALOG_FIRST_ID &&
             ref_target(d->catalog, o, r) == NULL)
@@ -129,9 +129,10 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
         put_identity(d, out, t, c);
         return;
     }
-    if (c->generated_sql != NULL) {
+    if (c->generated_sql != NULL && !dump_is_lost(d, o, PART_GENERATED, i)) {
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
-    } else if (pg_has_default(c) && !is_lost(d, o, PART_DEFAULT, i)) {
+    } else if (c->generated_sql == NULL && pg_has_default(c) &&
+               !dump_is_lost(d, o, PART_DEFAULT, i)) {
         *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
@@ -163,11 +164,14 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
 {
     const struct table *t = o->table;
     bool *postponed = d->postponed[dump_index_of(d, o)] + t->n_columns;
+    const struct index *ordered[CATALOG_INDEXES_MAX];
+    size_t n = dump_order_indexes(d, t, ordered);
 
-    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
-        const struct index *ix = &t->indexes[i];
+    for (size_t i = 0; i < n; i++) {
+        const struct index *ix = ordered[i];
 
-        if (!is_finished(d, t, ix) || !is_key(t, ix) || is_appended_later(d, o, last_column_of(ix)))
+        if (!is_finished(d, t, ix) || !dump_is_key(t, ix) ||
+            is_appended_later(d, o, last_column_of(ix)))
             continue;
         begin_element(out);
         buf_printf(out, "CONSTRAINT %s %s", dump_ident(ix->name, d->mem),
@@ -177,7 +181,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
         const struct constraint *k = &t->constraints[i];
 
         if (k->kind != CONSTRAINT_CHECK || constraint_is_tentative(k) ||
-            is_lost(d, o, PART_CONSTRAINT, i))
+            dump_is_lost(d, o, PART_CONSTRAINT, i))
             continue;
         /* CREATE TABLE ignores NOT VALID. */
         postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
@@ -329,7 +333,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     put_column(d, &sql, o, i);
     dump_emit_buf(d, &sql);
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (is_finished(d, t, ix) && is_key(t, ix) && last_column_of(ix) == i)
+        if (is_finished(d, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
                       dump_ident(ix->name, d->mem), pg_key_text_with_options(&d->text, t, ix));
     }
@@ -482,7 +486,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     struct buf sql = {0};
 
     if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_finished(d, t, ix) ||
-        is_key(t, ix) || (*printed >> at & 1) != 0)
+        dump_is_key(t, ix) || (*printed >> at & 1) != 0)
         return;
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
@@ -516,32 +520,11 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     buf_fini(&sql);
 }
 
-/* ATTACH gives each index of the parent the first equal one of the partition. So a partition's
- * attached indexes come first, in the order in which the parent's are printed. */
-static size_t order_indexes(const struct dumper *d, const struct table *t,
-                            const struct index *out[CATALOG_INDEXES_MAX])
-{
-    const struct table *parent = dump_is_attached(d, t) ? partition_parent(d->catalog, t) : NULL;
-    size_t n_above = parent != NULL ? order_indexes(d, parent, out) : 0, n = 0;
-    uint64_t taken = table_has_row_id(t);
-
-    for (size_t i = 0; i < n_above + t->n_indexes; i++) {
-        const struct index *ix =
-            i < n_above ? partition_index(t, out[i]) : &t->indexes[i - n_above];
-
-        if (ix == NULL || (taken >> (ix - t->indexes) & 1) != 0)
-            continue;
-        taken |= UINT64_C(1) << (ix - t->indexes);
-        out[n++] = ix;
-    }
-    return n;
-}
-
 static void put_indexes(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
     const struct index *ordered[CATALOG_INDEXES_MAX];
-    size_t n = order_indexes(d, t, ordered);
+    size_t n = dump_order_indexes(d, t, ordered);
 
     for (size_t i = 0; i < n; i++) {
         const struct index *ix = ordered[i];
@@ -549,7 +532,7 @@ static void put_indexes(const struct dumper *d, const struct object *o)
 
         if (!is_finished(d, t, ix))
             continue;
-        if (is_key(t, ix))
+        if (dump_is_key(t, ix))
             put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
         if (text != NULL)
@@ -660,7 +643,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
             continue;
         if (postponed[t->n_columns + i])
             add_constraint(d, o, k, about_part(d, o, PART_CONSTRAINT, i));
-        if (k->kind == CONSTRAINT_CHECK ? !is_lost(d, o, PART_CONSTRAINT, i)
+        if (k->kind == CONSTRAINT_CHECK ? !dump_is_lost(d, o, PART_CONSTRAINT, i)
                                         : k == interleaving(d, t))
             put_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
     }
@@ -727,17 +710,27 @@ static void put_foreign_key(const struct dumper *d, const struct object *o,
     put_constraint_comment(d, o, k->id, k->name, about);
 }
 
-/* The partitions' own keys follow the table's, or those would adopt them. */
+static void put_table_key(const struct dumper *d, const struct object *o,
+                          const struct constraint *k)
+{
+    if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
+        !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
+        !refers_to_former_tree(d, o->table, k->foreign))
+        put_foreign_key(d, o, k, NULL);
+}
+
+/* A partition's own keys follow those of the table above it, or these would adopt them. */
 static void put_foreign_keys(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
 
-    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
-        if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
-            !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
-            !refers_to_former_tree(d, t, k->foreign) &&
-            (k->parent_id == 0 || !dump_is_attached(d, t)))
-            put_foreign_key(d, o, k, NULL);
+    for (size_t i = 0; !dump_is_attached(d, t) && i < t->n_constraints; i++) {
+        if (t->constraints[i].parent_id != 0)
+            put_table_key(d, o, &t->constraints[i]);
+    }
+    for (size_t i = 0; i < t->n_constraints; i++) {
+        if (t->constraints[i].parent_id == 0)
+            put_table_key(d, o, &t->constraints[i]);
     }
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
         if (printed_partition(d, t, i) != NULL)

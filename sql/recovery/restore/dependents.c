@@ -17,8 +17,6 @@
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/successors.h"
-#include "sql/sysviews/pg_partition.h"
-#include "sql/sysviews/virtual_pg.h"
 
 struct search {
     const struct restore_spec *r;
@@ -170,7 +168,7 @@ static const char *shown(const struct search *s, const struct object *o)
     return arena_printf(s->mem, "%s %s", object_noun(o), names_show_full(s->then, o, s->mem));
 }
 
-static const char *rule_name(const struct object *rule)
+const char *dependent_rule_name(const struct object *rule)
 {
     return rule->policy != NULL ? row_policy_name(rule) : trigger_name(rule);
 }
@@ -229,7 +227,8 @@ static bool uses_renamed_column(const struct search *s, const struct ref_link *l
     const struct refs all = refs_of(s->then, l->from);
     bool is_part = l->from->table != NULL && l->ref->part != PART_QUERY;
     bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
-    const struct refs some = is_part ? refs_of_part(all, l->ref->part, l->ref->at) : all;
+    const struct refs some =
+        is_part || l->ref->part == PART_DEFAULT ? refs_of_part(all, l->ref->part, l->ref->at) : all;
 
     for (size_t i = 0; i < some.n; i++) {
         const struct ref *r = &some.items[i];
@@ -276,7 +275,7 @@ static void add_rule(struct search *s, const struct ref_link *l, struct dependen
     d.kind = DEPENDENT_RULE;
     d.item = rule;
     d.shown = arena_printf(s->mem, "%s %s of %s", rule->policy != NULL ? "policy" : "trigger",
-                           rule_name(rule), shown(s, d.object));
+                           dependent_rule_name(rule), shown(s, d.object));
     add_missing(s, l, d, is != NULL ? compare_ids(rule->id, is->id) : NAMESAKE_NONE);
 }
 
@@ -291,7 +290,7 @@ static void add_lost(struct search *s, const struct ref_link *l, const char *why
 
     if (is_rule)
         d.shown = arena_printf(s->mem, "%s %s of %s", from->policy != NULL ? "policy" : "trigger",
-                               rule_name(from), d.shown);
+                               dependent_rule_name(from), d.shown);
     else if (o->table != NULL && (l->ref->part == PART_CONSTRAINT || l->ref->part == PART_INDEX))
         d.shown =
             arena_printf(s->mem, "%s %s of %s", l->ref->part == PART_INDEX ? "index" : "constraint",
@@ -325,25 +324,44 @@ static void add_users_of_column(struct search *s, const struct table *t, const s
     }
 }
 
-/* An attribute of a composite type, or a default of a view. */
-static void add_field(struct search *s, const struct ref_link *l, struct dependent d)
+static const struct column *column_by_name(const struct object *o, const char *name)
 {
-    size_t n, n_now;
-    const struct column *was = &object_columns(d.object, &n)[l->ref->at];
-    const struct column *is = object_columns(d.now, &n_now);
-    bool is_default = l->ref->part == PART_DEFAULT;
+    size_t n;
+    const struct column *all = object_columns(o, &n);
 
-    for (size_t i = 0; i < n_now; i++) {
-        if (!is[i].hidden && strcmp(is[i].name, was->name) == 0 &&
-            (!is_default || is[i].default_sql != NULL))
-            return;
+    for (size_t i = 0; i < n; i++) {
+        if (!all[i].hidden && strcmp(all[i].name, name) == 0)
+            return &all[i];
     }
+    return NULL;
+}
+
+static void add_attribute(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const char *name = d.object->composite->columns[l->ref->at].name;
+
     d.kind = DEPENDENT_LOST;
-    d.shown =
-        arena_printf(s->mem, "%s %s of %s", is_default ? "the default of column" : "attribute",
-                     was->name, shown(s, d.object));
-    if (is_default || d.object->composite != NULL)
+    d.shown = arena_printf(s->mem, "attribute %s of %s", name, shown(s, d.object));
+    if (column_by_name(d.now, name) == NULL)
         add(s, d);
+}
+
+/* The columns of a view keep their positions for as long as it exists. */
+static void add_view_default(struct search *s, const struct ref_link *l, struct dependent d)
+{
+    const struct column *was = &d.object->view->columns[l->ref->at];
+    const struct column *is = column_by_name(d.now, was->name);
+    bool is_same_view = s->r->same_cluster && d.now->id == d.object->id;
+    enum namesake found = NAMESAKE_NONE;
+
+    d.kind = DEPENDENT_DEFAULT;
+    d.at = l->ref->at;
+    d.shown = arena_printf(s->mem, "the default of column %s of %s", was->name, shown(s, d.object));
+    if (is == NULL || (is_same_view && is != &d.now->view->columns[d.at]))
+        d.why_lost = "a column that it uses was replaced or renamed";
+    else if (is->default_sql != NULL)
+        found = same_text(is->default_sql, was->default_sql) ? NAMESAKE_SAME : NAMESAKE_OTHER;
+    add_missing(s, l, d, found);
 }
 
 static void add_domain_check(struct search *s, const struct ref_link *l, struct dependent d)
@@ -475,8 +493,11 @@ static void add_referrer(struct search *s, const struct ref_link *l)
         add_rule(s, l, d);
     } else if (is_part && d.now != NULL && o->table != NULL) {
         add_part(s, l, d);
+    } else if (is_part && d.now != NULL && o->composite != NULL) {
+        add_attribute(s, l, d);
     } else if (is_part && d.now != NULL && o->domain == NULL) {
-        add_field(s, l, d);
+        if (o->view != NULL && l->ref->part == PART_DEFAULT)
+            add_view_default(s, l, d);
     } else if (d.now != NULL && l->ref->part == PART_CONSTRAINT) {
         add_domain_check(s, l, d);
     } else if (d.now == NULL && o->table != NULL && o->table->query == NULL &&
@@ -684,88 +705,6 @@ bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
            strcmp(later.now->name, d->now->name) == 0 && !has_replaced_schema(d->found_in, now) &&
            !has_migrated_column(d->found_in, d->now, now, later.now) &&
            why_not_added(&s, &later) == NULL;
-}
-
-/* Printing */
-
-/* Picks the statements of one part from the script of its object. */
-struct picker {
-    const struct dependent *d;
-    const char *comment; /* how its COMMENT statement begins; or NULL */
-    const char *state;   /* how the statement ends that disables a trigger; or NULL */
-    struct buf sql;
-};
-
-static void pick(void *arg, const struct dump_statement *statement)
-{
-    struct picker *p = arg;
-    const struct bytes sql = bytes_str(statement->sql);
-
-    if ((p->d->kind == DEPENDENT_INDEX &&
-         statement->index == &p->d->object->table->indexes[p->d->at]) ||
-        (p->comment != NULL && bytes_starts(sql, bytes_str(p->comment))) ||
-        (p->state != NULL && bytes_starts(sql, bytes_str("ALTER TABLE ")) &&
-         sql.len > strlen(p->state) &&
-         strcmp(statement->sql + sql.len - strlen(p->state), p->state) == 0))
-        buf_printf(&p->sql, "%s;", statement->sql);
-}
-
-const char *dependent_sql(const struct dependent *d, const struct dump_options *o)
-{
-    const struct pg_text_source text = {.catalog = o->catalog, .env = o->env, .mem = o->mem};
-    const struct table *t = d->object->table;
-    struct dump_options picking = *o;
-    struct picker p = {.d = d};
-    const char *name;
-
-    switch (d->kind) {
-    case DEPENDENT_OBJECT:
-    case DEPENDENT_LOST:
-        return NULL;
-    case DEPENDENT_MEMBERSHIP:
-        return arena_printf(o->mem, "ALTER PUBLICATION %s ADD %s %s",
-                            dump_ident(d->renamed.name, o->mem),
-                            d->item->table != NULL ? "TABLE" : "TABLES IN SCHEMA",
-                            d->item->table != NULL ? names_show_full(o->catalog, d->item, o->mem)
-                                                   : dump_ident(d->item->name, o->mem));
-    case DEPENDENT_ATTACHMENT:
-        return arena_printf(o->mem, "ALTER TABLE %s ATTACH PARTITION %s %s",
-                            names_show_full(o->catalog, d->object, o->mem),
-                            names_show_full(o->catalog, d->item, o->mem),
-                            pg_partition_bound_text(&text, d->item->table));
-    case DEPENDENT_DEFAULT:
-        return arena_printf(o->mem, "ALTER TABLE ONLY %s ALTER COLUMN %s SET DEFAULT %s",
-                            names_show_full(o->catalog, d->object, o->mem),
-                            dump_ident(t->columns[d->at].name, o->mem),
-                            pg_default_text(&text, t, &t->columns[d->at]));
-    case DEPENDENT_DOMAIN_CHECK:
-        return arena_printf(o->mem, "ALTER DOMAIN %s ADD CONSTRAINT %s %s",
-                            names_show_full(o->catalog, d->object, o->mem),
-                            dump_ident(d->object->domain->checks[d->at].name, o->mem),
-                            pg_domain_check_text(&text, d->object->domain, d->at));
-    case DEPENDENT_CONSTRAINT:
-        name = dump_ident(t->constraints[d->at].name, o->mem);
-        buf_printf(&p.sql, "ALTER TABLE %s ADD CONSTRAINT %s %s;",
-                   names_show_full(o->catalog, d->object, o->mem), name,
-                   pg_constraint_text(&text, t, &t->constraints[d->at]));
-        p.comment = arena_printf(o->mem, "COMMENT ON CONSTRAINT %s ON ", name);
-        picking.detach_partitions = false; /* that omits a partition's key to its own tree */
-        break;
-    case DEPENDENT_RULE:
-        name = dump_ident(rule_name(d->item), o->mem);
-        buf_printf(&p.sql, "%s;",
-                   (d->item->policy != NULL ? pg_policy_text : pg_trigger_text)(&text, d->item));
-        p.comment = arena_printf(o->mem, "COMMENT ON %s %s ON ",
-                                 d->item->policy != NULL ? "POLICY" : "TRIGGER", name);
-        p.state = d->item->trigger != NULL ? arena_printf(o->mem, " TRIGGER %s", name) : NULL;
-        break;
-    case DEPENDENT_INDEX:
-        break;
-    }
-    picking.emit = pick;
-    picking.arg = &p;
-    dump_objects(&picking, &d->object, 1);
-    return buf_finish(&p.sql, o->mem);
 }
 
 const struct object *dependent_counterpart(const struct restore_spec *r, const struct catalog *then,

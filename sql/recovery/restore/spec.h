@@ -7,6 +7,7 @@
 #define MRD_SQL_RECOVERY_RESTORE_SPEC_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/recovery/dump/dump_own_rows.h"
 
 enum restore_kind {
     RESTORE_DATABASE = 1,
@@ -43,6 +44,8 @@ struct restore_spec {
     size_t n_tables;
     uint32_t *skipped; /* the source's ids of what a database is restored without */
     size_t n_skipped;
+    uint32_t *skipped_indexes; /* pairs of the source's ids: a table, and its index */
+    size_t n_skipped_index_ids;
     uint32_t *schemas; /* of RESTORE SCHEMA, the source's ids */
     size_t n_schemas;
     uint32_t role;     /* that asked for it, unless that is a superuser; else 0 */
@@ -60,6 +63,8 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
                                 struct err *err) MRD_CHECKED;
 
 bool restore_skips(const struct restore_spec *r, uint32_t id);
+bool restore_skips_index(const struct restore_spec *r, const struct table *t,
+                         const struct index *ix);
 /* Is the source's table with this id restored, or is it one of `objects`? */
 bool restore_spec_has(const struct restore_spec *r, uint32_t table);
 /* Does today's table with this id get the rows of one of `tables`? */
@@ -69,6 +74,8 @@ bool restore_includes(const struct restore_spec *r, const struct catalog *c,
                       const struct object *o);
 /* The same for an object of any kind, if tables or a schema are restored. */
 bool restore_creates(const struct restore_spec *r, const struct catalog *c, const struct object *o);
+/* Those of them that can be types or use them. The result borrows both arguments. */
+struct copied_objects restore_copied_objects(const struct restore_spec *r, const struct catalog *c);
 /* Adds an object of the source to `tables` or `objects`, which must have room. */
 void restore_spec_add(struct restore_spec *r, const struct object *o);
 /* Adds the partitions of its tables, at all levels and from any schema. */
