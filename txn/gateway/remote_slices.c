@@ -261,6 +261,7 @@ static bool prepare_backward(void *arg, struct key_span keys, struct async_op *a
     if (r->bytes >= REMOTE_SLICES_BYTES || !prepare_scan(arg, keys, a))
         return false;
     a->op.rq.reverse = true;
+    txn_limit_optional_read(&a->op); /* the scan may stop before this tablet */
     return true;
 }
 

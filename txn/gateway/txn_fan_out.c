@@ -6,7 +6,7 @@
 #include "txn/rpc/call_batch.h"
 #include "txn/rpc/route_fetch.h"
 
-enum { NO_WAIT_MS = 1, NO_LEADER_MS = 1000, PAST_MS = 200, ROUND_TRIPS = 4 };
+enum { NO_WAIT_MS = 1, NO_LEADER_MS = 1000, OPTIONAL_MS = 200, ROUND_TRIPS = 4 };
 
 bool txn_is_remote(const struct txn *t, struct bytes key, int mode)
 {
@@ -66,10 +66,15 @@ static void limit_search(struct op *op)
     limit_to(op, NO_LEADER_MS);
 }
 
+void txn_limit_optional_read(struct op *op)
+{
+    limit_to(op, OPTIONAL_MS);
+}
+
 void txn_limit_past_read(const struct txn *t, struct op *op)
 {
     if (t->past)
-        limit_to(op, PAST_MS);
+        txn_limit_optional_read(op);
 }
 
 void txn_prepare_no_wait(struct txn *t, struct op *op)

@@ -19,6 +19,8 @@ bool txn_is_scattered(struct txn *t, struct key_span keys, int mode, size_t leas
 
 /* Addresses an initialized request for locks, and keeps it from waiting for them. */
 void txn_prepare_no_wait(struct txn *t, struct op *op);
+/* Keeps a read that the transaction can do without from waiting long for a leader. */
+void txn_limit_optional_read(struct op *op);
 /* T23: keeps a read of the past from waiting long for a leader, since other replicas can answer. */
 void txn_limit_past_read(const struct txn *t, struct op *op);
 /* Records in the transaction what a request has read and locked. One that has failed may hold locks

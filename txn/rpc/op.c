@@ -77,7 +77,7 @@ static void heard(struct op *op)
 {
     op->alone_since = space_mono(op->s);
     op->pause_ns = 0;
-    op->follows = false;
+    op->follows = op->was_extended = false;
     op->n_hops = 0;
 }
 
@@ -578,7 +578,10 @@ static void leave_leader_of_old(struct op *op)
     op_trace_abandon(op, op->err.sqlstate);
     op_reply_drop(op->reply);
     op->reply = NULL;
-    op->alone_since = space_mono(op->s); /* the new leader gets the whole timeout */
+    /* The new leader gets the whole timeout. But stale hints may name one again and again. */
+    if (!op->was_extended || MUTATED(every_hint_extends_search))
+        op->alone_since = space_mono(op->s);
+    op->was_extended = true;
     on_call_failed(op, ST_UNKNOWN);
 }
 
@@ -813,7 +816,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->pass = NULL;
     op->batch = NULL;
     atomic_store_explicit(&op->n_batch_holds, 0, memory_order_relaxed);
-    op->may_yield = op->hands_back = op->handed_back = false;
+    op->may_yield = op->hands_back = op->handed_back = op->was_extended = false;
     op->phase = OP_TRY;
     op->in_doubt = op->moved = op->repeated = op->follows = op->asks_around = false;
     op->leader = NULL;

@@ -67,6 +67,7 @@ struct op {
     unsigned n_tries, n_hops; /* nodes that were asked where the tablet is, and that knew */
     node_id better;           /* whoever was asked last says that this one leads; 0: not that */
     int64_t alone_since;      /* no leader has answered since */
+    bool was_extended;        /* ... or since it first heard of another leader after that */
     int64_t waits_since;      /* a leader keeps it waiting since then; 0: none does */
     int64_t first_wait;       /* when any leader first kept it waiting; 0: none has */
     int64_t waited_ns;        /* in earlier waits; counted only under a lock timeout */
