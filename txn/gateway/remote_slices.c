@@ -83,7 +83,7 @@ static bool prepare_scan(void *arg, struct key_span keys, struct async_op *a)
         return false;
     init_scan(r, keys, 0, a);
     if (r->reads_all && r->mean_bytes != 0) /* as for the later slices of the scan itself */
-        a->op.rq.limit = REQUEST_SIFT_ROWS;
+        request_widen_scan(&a->op.rq);
     a->op.hands_back = true; /* otherwise a scan that stands still would go on receiving rows */
     txn_limit_past_read(r->t, &a->op);
     return true;

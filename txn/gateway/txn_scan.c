@@ -342,8 +342,7 @@ static void fill_request(struct txn_scan *sc)
     rq->start = buf_bytes(&sc->start);
     rq->end = buf_bytes(&sc->end);
     rq->reverse = sc->reverse;
-    /* This limit makes another node answer with more rows, and means nothing else without locks. */
-    rq->limit = sc->limit == 0 && sc->mode == 0 && sc->is_long ? REQUEST_SIFT_ROWS : sc->limit;
+    rq->limit = sc->limit;
     rq->max_rows = sc->slice_rows;
     rq->filter = sc->filter;
     rq->filter_arg = sc->filter_arg;
@@ -352,6 +351,8 @@ static void fill_request(struct txn_scan *sc)
     rq->reducers = sc->t->s->o.reducers;
     if (sc->is_long && sc->reducer_packed != NULL)
         rq->reducer = sc->reducer_packed(sc->filter_arg);
+    if (sc->is_long)
+        request_widen_scan(rq);
 }
 
 static void open_fan_out(struct txn_scan *sc)

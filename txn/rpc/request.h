@@ -118,6 +118,13 @@ static inline bool request_validates_first(const struct request *rq)
     return rq->n_spans > 0 && (rq->kind == REQUEST_GET || rq->kind == REQUEST_GETS);
 }
 
+/* T28: asks another node for a longer slice. Without locks a high limit means nothing else. */
+static inline void request_widen_scan(struct request *rq)
+{
+    if (rq->limit == 0 && rq->mode == 0 && rq->reducer.len == 0)
+        rq->limit = REQUEST_SIFT_ROWS;
+}
+
 /* Must it be answered by the group that is named, as that holds the locks? */
 bool request_is_bound(const struct request *rq);
 /* Does the transaction hold locks there afterwards, or may it? */

@@ -170,7 +170,7 @@ static enum status decode(struct served *x, struct err *err)
     if (st != ST_OK)
         return st;
     if (x->rq.kind == REQUEST_SCAN && x->rq.mode == 0 && x->rq.limit >= REQUEST_SIFT_ROWS &&
-        x->rq.max_rows == REQUEST_SLICE_ROWS) /* T28: each slice costs a round trip */
+        x->rq.max_rows == REQUEST_SLICE_ROWS) /* see request_widen_scan() */
         x->rq.max_rows = REQUEST_SIFT_ROWS;
     x->rq.reducers = x->v->s->o.reducers;
     x->rq.ref.gateway = x->from;
