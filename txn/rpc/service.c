@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/admission.h"
-#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/rpc_types.h"
@@ -13,6 +12,7 @@
 #include "txn/changes/quiet_check.h"
 #include "txn/gateway/probe.h"
 #include "txn/rpc/batch_reply.h"
+#include "txn/rpc/gateway_watch.h"
 #include "txn/rpc/leader_times.h"
 #include "txn/rpc/lease_wait.h"
 #include "txn/rpc/notice.h"
@@ -69,14 +69,9 @@ static void served_unref(struct served *x)
     free(x);
 }
 
-static struct service_shard *shard_of(struct service *v, node_id gateway)
-{
-    return &v->shards[gateway % SERVICE_SHARDS];
-}
-
 static void unlist(struct served *x)
 {
-    struct service_shard *h = shard_of(x->v, x->from);
+    struct service_shard *h = service_shard_of(x->v, x->from);
 
     pthread_mutex_lock(&h->mu);
     if (x->prev != NULL)
@@ -268,18 +263,9 @@ static bool answer_elsewhere(struct served *x)
 }
 
 /* Another process runs at its gateway now: nobody would end what it locks. */
-static bool is_orphan(struct served *x)
+static bool is_orphan(const struct served *x)
 {
-    struct service_shard *h = shard_of(x->v, x->from);
-    bool orphan = false;
-
-    if (!request_locks(x->rq.kind))
-        return false;
-    pthread_mutex_lock(&h->mu);
-    for (size_t i = 0; i < h->n_gateways; i++)
-        orphan |= h->gateways[i].node == x->from && h->gateways[i].incarnation > x->incarnation;
-    pthread_mutex_unlock(&h->mu);
-    return orphan;
+    return request_locks(x->rq.kind) && gateway_has_restarted(x->v, x->from, x->incarnation);
 }
 
 /* The leader has parked the request. Returns true if it has been answered instead. */
@@ -505,41 +491,6 @@ static bool run_admitted(struct task *j)
 
 /* Messages in, on rpc's threads. */
 
-/* Returns the entry of that node, which is added if there is none. NULL if the table is full. */
-static struct service_gateway *gateway_locked(struct service_shard *h, node_id node)
-{
-    for (size_t i = 0; i < h->n_gateways; i++)
-        if (h->gateways[i].node == node)
-            return &h->gateways[i];
-    if (h->n_gateways == SERVICE_GATEWAYS_MAX)
-        return NULL;
-    h->gateways = xrealloc(h->gateways, (h->n_gateways + 1) * sizeof *h->gateways);
-    h->gateways[h->n_gateways] = (struct service_gateway){.node = node};
-    return &h->gateways[h->n_gateways++];
-}
-
-/* True: it is another process than the one that was known, if any was. */
-static bool note_gateway_locked(struct service_shard *h, node_id node, uint64_t incarnation)
-{
-    struct service_gateway *g = gateway_locked(h, node);
-    bool other;
-
-    if (g == NULL)
-        return false;
-    g->down_since = 0; /* it lives, whether the ticker has looked since it was lost or not */
-    g->lost = false;
-    other = incarnation > g->incarnation;
-    if (other)
-        g->incarnation = incarnation;
-    return other;
-}
-
-static void lose_gateway(struct service *v, node_id gateway, uint64_t process)
-{
-    for (struct group *g = NULL; (g = store_next_group(v->s->o.store, g)) != NULL;)
-        leader_gateway_lost(space_leader(g), gateway, process);
-}
-
 static struct served *served_new(struct service *v, const struct rpc_msg *msg, struct bytes payload,
                                  struct batch_reply *batch)
 {
@@ -582,7 +533,7 @@ static enum status check_room_locked(struct service *v, size_t max, struct err *
 
 static void list_locked(struct service *v, struct served *x)
 {
-    struct service_shard *h = shard_of(v, x->from);
+    struct service_shard *h = service_shard_of(v, x->from);
 
     x->prev = NULL;
     x->next = h->head;
@@ -608,7 +559,7 @@ static bool is_quick(struct served *x, int64_t received_mono)
 /* Batches leave a quarter of the node's requests to those that come alone, such as commits. */
 static void deliver_batch(struct service *v, const struct rpc_msg *msg)
 {
-    struct service_shard *h = shard_of(v, msg->from);
+    struct service_shard *h = service_shard_of(v, msg->from);
     struct bytes requests[CALL_BATCH_MAX];
     struct served *members[CALL_BATCH_MAX];
     enum call_batch_kind kind;
@@ -640,7 +591,7 @@ static void deliver_batch(struct service *v, const struct rpc_msg *msg)
 
 static void deliver_one(struct service *v, const struct rpc_msg *msg)
 {
-    struct service_shard *h = shard_of(v, msg->from);
+    struct service_shard *h = service_shard_of(v, msg->from);
     struct served *x = served_new(v, msg, msg->payload, NULL);
     bool runs_here = is_quick(x, msg->received_mono_ns);
     enum status st;
@@ -667,15 +618,8 @@ static void deliver_one(struct service *v, const struct rpc_msg *msg)
 
 void service_deliver(struct service *v, const struct rpc_msg *msg)
 {
-    struct service_shard *h = shard_of(v, msg->from);
-    bool other;
-
     space_rouse(v->s);
-    pthread_mutex_lock(&h->mu);
-    other = note_gateway_locked(h, msg->from, msg->incarnation);
-    pthread_mutex_unlock(&h->mu);
-    if (other)
-        lose_gateway(v, msg->from, msg->incarnation);
+    gateway_heard(v, msg->from, msg->incarnation);
     if (msg->type == WIRE_CALL && msg->wants_reply &&
         wire_has_version(msg->payload, WIRE_VERSION_BATCH))
         deliver_batch(v, msg);
@@ -701,67 +645,9 @@ void service_init(struct service *v, struct txn_space *s)
         rpc_register(s->o.rpc, TXN_RPC_LO, TXN_RPC_HI, on_rpc, v);
 }
 
-/* The next gateway whose link has been down for long enough; 0: none. */
-static node_id next_lost(struct service *v, struct service_shard *h, int64_t mono_ns)
-{
-    node_id lost = 0;
-
-    pthread_mutex_lock(&h->mu);
-    for (size_t i = 0; i < h->n_gateways && lost == 0; i++) {
-        struct service_gateway *g = &h->gateways[i];
-
-        if (space_peer_up(v->s, g->node)) {
-            g->down_since = 0;
-            g->lost = false;
-        } else if (g->down_since == 0) {
-            g->down_since = mono_ns;
-        } else if (!g->lost && mono_ns - g->down_since > (int64_t)SPACE_PEER_LOST_MS * NS_PER_MS) {
-            g->lost = true;
-            lost = g->node;
-        }
-    }
-    pthread_mutex_unlock(&h->mu);
-    return lost;
-}
-
-/* Transactions that came with the leadership, of gateways that were lost, or had ended, while another node led. */
-static void lose_former(struct service *v, struct leader *l)
-{
-    node_id nodes[STORE_NODES_MAX];
-    size_t n_nodes = store_node_ids(v->s->o.store, nodes);
-    struct {
-        ARRAY_OF(struct service_gateway)
-    } all = {0};
-
-    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
-        pthread_mutex_lock(&h->mu);
-        /* Their gateways may never have called this node. From now on their links are watched. */
-        for (size_t i = 0; i < n_nodes; i++)
-            if (nodes[i] != v->s->o.node && shard_of(v, nodes[i]) == h)
-                (void)gateway_locked(h, nodes[i]);
-        for (size_t i = 0; i < h->n_gateways; i++)
-            *ARRAY_PUSH(&all) = h->gateways[i];
-        pthread_mutex_unlock(&h->mu);
-    }
-    leader_gateway_lost(l, v->s->o.node, store_incarnation(v->s->o.store));
-    for (const struct service_gateway *g = all.items; all.n > 0 && g < all.items + all.n; g++)
-        leader_gateway_lost(l, g->node, g->lost ? UINT64_MAX : g->incarnation);
-    ARRAY_FINI(&all);
-}
-
 void service_tick(struct service *v, int64_t mono_ns)
 {
-    node_id lost;
-
-    for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
-        while ((lost = next_lost(v, h, mono_ns)) != 0) {
-            log_event(v->s->o.log, LOG_INFO, "txn.gateway_lost", "gateway=%u", lost);
-            lose_gateway(v, lost, UINT64_MAX);
-        }
-    }
-    for (size_t i = 0; i < v->s->n_awake; i++)
-        if (leader_has_taken_over(space_leader(v->s->awake[i])))
-            lose_former(v, space_leader(v->s->awake[i]));
+    gateway_watch_tick(v, mono_ns);
     service_end_waits(v, mono_ns);
 }
 
