@@ -51,8 +51,8 @@ struct many {
     enum part_haste haste; /* t NULL */
     tstamp s_end;          /* its timestamp; 0: it is not committed */
     struct buf anchors;
-    /* Not 0: a recovery of only this participant, which has short anchors (T51). Its two legs are the
-     * first participant and this one. */
+    /* Not 0: a recovery of only this participant, which has short anchors (T51). Its two legs are
+     * the first participant and this one. */
     uint32_t sole_part;
     size_t n_writers;
     size_t home;       /* the writer that stores the id that the client knows (T46) */

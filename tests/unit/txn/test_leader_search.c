@@ -9,7 +9,7 @@ static _Thread_local const struct op *misled;
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
 __typeof__(routes_find) __real_routes_find;
 
-/* Concurrent requests keep learning and doubting stale routes, so the hint changes during each call. */
+/* Concurrent requests learn and doubt stale routes, so the hint changes during each call. */
 struct route __wrap_routes_find(struct routes *r, struct bytes key, bool below, struct arena *mem)
 {
     struct route route = __real_routes_find(r, key, below, mem);
