@@ -729,11 +729,15 @@ static enum yield_answer on_yield(void *arg, uint64_t term, enum yield_need need
 static void on_lost(void *arg, uint64_t term)
 {
     struct leader *l = arg;
+    struct forwards forwards = {0};
 
     leader_lock_mu(l);
-    if (atomic_load(&l->term) == term)
+    if (atomic_load(&l->term) == term) {
+        leader_list_carried_of_wounded_locked(l, &forwards);
         end_term_locked(l);
+    }
     leader_unlock_mu(l);
+    leader_forward(l, LEADER_RELEASED, &forwards);
 }
 
 tstamp leader_promised_locked(struct leader *l)

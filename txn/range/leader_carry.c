@@ -188,6 +188,19 @@ void leader_list_carried_locked(const struct ltxn *x, struct forwards *io)
         *ARRAY_PUSH(io) = (struct forward){x->carried.items[i].to, x->node.id};
 }
 
+static void list_if_wounded(void *forwards, struct idnode *n)
+{
+    const struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
+
+    if (x->owner.state == LOCK_OWNER_WOUNDED && !MUTATED(wounded_keep_carried_locks))
+        leader_list_carried_locked(x, forwards);
+}
+
+void leader_list_carried_of_wounded_locked(struct leader *l, struct forwards *io)
+{
+    idmap_each(&l->txns, list_if_wounded, io);
+}
+
 void leader_forward(struct leader *l, enum leader_news news, struct forwards *take)
 {
     for (size_t i = 0; i < take->n; i++)

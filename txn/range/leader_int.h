@@ -409,6 +409,9 @@ void leader_collect_parcels(struct leader *l, struct buf *out);
 enum status leader_check_carried_locked(struct leader *l, const struct ltxn *x,
                                         struct leader_ref *ref, struct err *err) MRD_CHECKED;
 void leader_list_carried_locked(const struct ltxn *x, struct forwards *io);
+/* The same for all wounded transactions. No later leader knows them, and so could not forward their
+ * release. */
+void leader_list_carried_of_wounded_locked(struct leader *l, struct forwards *io);
 void leader_forward(struct leader *l, enum leader_news news, struct forwards *take);
 
 /* leader_retain.c */

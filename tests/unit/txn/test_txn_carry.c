@@ -217,6 +217,23 @@ static void rollback_reaches_tablets_that_the_gateway_never_knew(void **state)
     }
 }
 
+static void carried_locks_of_a_wounded_transaction_end_with_the_term(void **state)
+{
+    struct txn *older = begin_rw(world_space(&w, 0)), *t;
+
+    (void)state;
+    lock(older, left[1]);
+    t = begin_rw(world_space(&w, 0));
+    lock(t, left[0]);
+    lock(t, right[0]);
+    split("f");
+    lock(older, left[0]); /* it wounds the other */
+    move_leader("a");
+    txn_free(t);
+    assert_free(right[0]);
+    txn_free(older);
+}
+
 static void range_lock_is_divided(void **state)
 {
     struct txn_scan_options all = {
@@ -743,6 +760,7 @@ int main(void)
         WORLD_TEST(locks_follow_splits_and_transfers),
         WORLD_TEST(locks_follow_a_split_of_the_new_tablet),
         WORLD_TEST(rollback_reaches_tablets_that_the_gateway_never_knew),
+        WORLD_TEST(carried_locks_of_a_wounded_transaction_end_with_the_term),
         WORLD_TEST(range_lock_is_divided),
         WORLD_TEST(commit_fails_if_the_new_tablet_has_lost_the_locks),
         WORLD_TEST(distributed_commit_outwaits_a_reader),
