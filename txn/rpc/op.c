@@ -420,6 +420,16 @@ static void doubt_route(struct op *op)
     routes_doubt(&op->s->routes, routes_find(&op->s->routes, key, below, NULL).group, op->called);
 }
 
+/* The node that was called has been silent before. It may be slow, or no longer the leader. */
+static void recheck_route(struct op *op)
+{
+    bool below;
+    struct bytes key = request_key(&op->rq, &below);
+
+    if (op->node == 0 && !op->reply->here)
+        route_fetch_recheck(op->s, key, op->called);
+}
+
 /* The request may still arrive at the node that was called, and take locks there. */
 static void abandon_call(struct op *op)
 {
@@ -735,6 +745,8 @@ static bool step(struct op *op)
     case OP_CALLED:
         if (take_reply(op))
             return true;
+        if (op->n_silent > 0)
+            recheck_route(op);
         if (!waits_for_a_leader_of_old(op))
             break;
         leave_leader_of_old(op);

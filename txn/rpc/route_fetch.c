@@ -14,7 +14,7 @@
 #include "txn/rpc/wire_int.h"
 #include "txn/space_int.h"
 
-enum { POLL_US = 500, PAUSE_MS = 1000, TRIES_MAX = 2 };
+enum { POLL_US = 500, PAUSE_MS = 1000, TRIES_MAX = 2, RECHECK_MS = 150 };
 
 struct route_fetch {
     struct metric *m_fetches;
@@ -23,15 +23,21 @@ struct route_fetch {
     _Atomic bool failed;               /* a node was asked and has not answered */
     struct buf key;
     node_id called;
+    node_id silent;                     /* routes that name this leader are replaced; or 0 */
     node_id holders[PAXOS_MEMBERS_MAX]; /* of the catalog tablet; 0: it has proved useless */
     size_t n_holders;
     unsigned n_guesses;
+    pthread_mutex_t mu; /* lock 6; guards what follows */
+    struct buf doubted; /* the lowest key whose recheck has been put off */
+    bool has_doubted;
+    int64_t recheck_mono; /* when the next one may be sent */
 };
 
 struct route_fetch *route_fetch_new(struct metrics *metrics)
 {
     struct route_fetch *f = xcalloc(1, sizeof *f);
 
+    pthread_mutex_init(&f->mu, NULL);
     f->m_fetches = metrics_counter(metrics, "meridian_txn_route_fetches_total",
                                    "Requests sent to another node for a part of the tablet map.");
     return f;
@@ -40,6 +46,8 @@ struct route_fetch *route_fetch_new(struct metrics *metrics)
 void route_fetch_free(struct route_fetch *f)
 {
     buf_fini(&f->key);
+    buf_fini(&f->doubted);
+    pthread_mutex_destroy(&f->mu);
     free(f);
 }
 
@@ -117,12 +125,14 @@ bool route_fetch_serve(struct txn_space *s, struct bytes request, struct buf *ou
 
 /* Fetching */
 
-static void learn(struct txn_space *s, struct rd *r)
+static void learn(struct txn_space *s, struct rd *r, node_id silent)
 {
     while (rd_left(r) > 0 && !r->bad) {
         struct route route;
 
         wire_get_where(r, &route);
+        if (!r->bad && silent != 0 && route.leader != 0 && route.leader != silent)
+            route_table_doubt(s->routes.known, route.group, silent);
         if (!r->bad)
             route_table_offer(s->routes.known, &route);
     }
@@ -135,7 +145,7 @@ static void fetch_here(struct txn_space *s, struct key_span keys, size_t n)
 
     list_routes(s, keys, n, &routes);
     r = rd_of(buf_bytes(&routes));
-    learn(s, &r);
+    learn(s, &r, 0);
     buf_fini(&routes);
 }
 
@@ -147,7 +157,9 @@ static node_id nearest_holder(struct txn_space *s, const struct route_fetch *f)
     for (size_t i = 0; i < f->n_holders; i++) {
         node_id node = f->holders[i];
         int64_t rtt_ns =
-            node == 0 || node == s->o.node || !space_peer_up(s, node) ? -1 : space_rtt_ns(s, node);
+            node == 0 || node == s->o.node || node == f->silent || !space_peer_up(s, node)
+                ? -1
+                : space_rtt_ns(s, node);
 
         if (rtt_ns >= 0 && rtt_ns < best_ns) {
             best_ns = rtt_ns;
@@ -194,7 +206,7 @@ static void on_reply(void *arg, enum status st, struct bytes reply, const struct
     if (st == ST_OK)
         read_holders(s, f, &r);
     has_routes = !r.bad && rd_left(&r) > 0;
-    learn(s, &r);
+    learn(s, &r, f->silent);
     /* A witness has no rows, and the tablet may have moved. */
     for (size_t i = 0; !has_routes && i < f->n_holders; i++)
         if (f->holders[i] == f->called)
@@ -218,15 +230,19 @@ static node_id usable_neighbor(struct txn_space *s, node_id node)
 }
 
 /* Returns false if another request is in flight. Node 0 stands for the nearest holder. */
-static bool send_request(struct txn_space *s, node_id node, struct key_span keys, size_t n)
+static bool send_request(struct txn_space *s, node_id node, struct key_span keys, size_t n,
+                         node_id silent)
 {
     struct route_fetch *f = s->routes.fetch;
     struct buf request = {0};
 
     if (atomic_exchange(&f->busy, true))
         return false;
+    f->silent = silent;
     node = node != 0 ? node : nearest_holder(s, f);
     node = node != 0 ? node : guess_holder(s, f->n_guesses++);
+    for (unsigned i = 0; silent != 0 && node == silent && i < 2; i++)
+        node = routes_anybody(&s->routes, f->n_guesses++);
     if (node == 0 || atomic_load(&s->stopped)) {
         atomic_store(&f->busy, false);
         return true;
@@ -252,13 +268,40 @@ void route_fetch_start(struct txn_space *s, struct bytes key, node_id neighbor)
     if (neighbor == 0 && is_paused(s))
         return;
     if (neighbor != 0 || catalog_replica(s) == NULL) {
-        (void)send_request(s, neighbor, keys, n); /* the one in flight may bring this route too */
+        (void)send_request(s, neighbor, keys, n,
+                           0); /* the one in flight may bring this route too */
         return;
     }
     fetch_here(s, keys, n);
     if (!is_known(s, key))
         atomic_store(&s->routes.fetch->paused_until_mono,
                      space_mono(s) + PAUSE_MS * (int64_t)NS_PER_MS);
+}
+
+/* Many requests ask again and again. They share one fetch, from the lowest of their keys on. */
+void route_fetch_recheck(struct txn_space *s, struct bytes key, node_id silent)
+{
+    struct route_fetch *f = s->routes.fetch;
+    const int64_t now = space_mono(s);
+    struct buf lowest = {0};
+    bool is_due;
+
+    if (routes_find(&s->routes, key, false, NULL).here || MUTATED(silent_leader_not_rechecked))
+        return;
+    pthread_mutex_lock(&f->mu);
+    if (!f->has_doubted || bytes_cmp(key, buf_bytes(&f->doubted)) < 0)
+        buf_assign(&f->doubted, key);
+    is_due = now >= f->recheck_mono;
+    f->has_doubted = !is_due;
+    if (is_due) {
+        f->recheck_mono = now + RECHECK_MS * (int64_t)NS_PER_MS;
+        buf_assign(&lowest, buf_bytes(&f->doubted));
+    }
+    pthread_mutex_unlock(&f->mu);
+    if (is_due)
+        (void)send_request(s, 0, (struct key_span){.start = buf_bytes(&lowest)},
+                           ROUTE_FETCH_ROWS_MAX, silent);
+    buf_fini(&lowest);
 }
 
 /* Waits until the key's route is known or no request is in flight. False: the caller must stop. */
@@ -288,7 +331,7 @@ struct route route_fetch_find(struct txn_space *s, struct key_span keys, node_id
     for (int n_sent = 0; await_reply(s, keys.start, how) && n_sent < TRIES_MAX;) {
         if (is_known(s, keys.start) || (neighbor == 0 && (is_holder || is_paused(s))))
             break;
-        if (send_request(s, neighbor, keys, ROUTE_FETCH_ROWS_MAX)) {
+        if (send_request(s, neighbor, keys, ROUTE_FETCH_ROWS_MAX, 0)) {
             n_sent++;
             neighbor = 0;
         }

@@ -31,5 +31,8 @@ struct route route_fetch_find(struct txn_space *s, struct key_span keys, node_id
 
 /* Appends the reply to a request of WIRE_VERSION_ROUTES. Returns false if that is malformed. */
 bool route_fetch_serve(struct txn_space *s, struct bytes request, struct buf *out);
+/* The node has not answered for the key. A gateway without a replica does not hear of elections, so
+ * it asks another node in the background who leads the tablets from there on. */
+void route_fetch_recheck(struct txn_space *s, struct bytes key, node_id silent);
 
 #endif
