@@ -52,10 +52,11 @@ void record_put_anchors(struct buf *out, const struct bytes *keys, size_t n)
         buf_put_bytes(out, keys[i]);
 }
 
-/* A whole list begins with its length, which is never zero. */
+enum { ANCHORS_FORMAT_SHORT = 0 }; /* a whole list begins with its length, which is never zero */
+
 void record_put_short_anchors(struct buf *out, size_t n, struct bytes first, struct bytes other)
 {
-    buf_put_varint(out, 0);
+    buf_put_varint(out, ANCHORS_FORMAT_SHORT);
     buf_put_varint(out, n);
     buf_put_bytes(out, first);
     buf_put_bytes(out, other);
@@ -63,14 +64,14 @@ void record_put_short_anchors(struct buf *out, size_t n, struct bytes first, str
 
 bool record_anchors_are_short(struct bytes anchors)
 {
-    return anchors.len > 0 && anchors.ptr[0] == 0;
+    return anchors.len > 0 && anchors.ptr[0] == ANCHORS_FORMAT_SHORT;
 }
 
 static uint64_t read_n_anchors(struct rd *r)
 {
     uint64_t n = rd_varint(r);
 
-    return n != 0 ? n : rd_varint(r);
+    return n != ANCHORS_FORMAT_SHORT ? n : rd_varint(r);
 }
 
 bool record_anchors_are_good(struct bytes anchors)
