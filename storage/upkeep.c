@@ -23,7 +23,8 @@ enum {
     COLLECT_PAUSE_NS = 10 * NS_PER_MS, /* between slices */
     COLLECT_VERSIONS = 2048,           /* looked at in a slice */
     LOW_DISK_VERSIONS = 256,           /* likewise, between two checkpoints on a full disk */
-    MOVED_AT_ONCE = 32,   /* parts of large transactions, while the worker waits for them */
+    MOVED_IN_A_ROUND = 8, /* parts of large transactions; with fewer, a load leaves a backlog */
+    MOVED_AT_ONCE = 32,   /* likewise, while the worker waits for them */
     ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
     SPACING = 10,         /* costly checkpoints are so many times their CPU time apart, */
     SPACING_MAX = 10,     /* but at most so many intervals, or times the log's limit */
@@ -672,7 +673,7 @@ static bool collect(struct upkeep *u, struct group *g)
 /* Resolves some intents, and saves the size that results. True: there is more to do. */
 static bool move(struct upkeep *u, struct group *g)
 {
-    size_t n = atomic_exchange(&g->awaits_move, false) ? MOVED_AT_ONCE : 1;
+    size_t n = atomic_exchange(&g->awaits_move, false) ? MOVED_AT_ONCE : MOVED_IN_A_ROUND;
     bool more;
     struct err err;
     enum status st = tablet_move(g->tablet, n, &more, &err);
