@@ -55,10 +55,11 @@ def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
 
 
 def sustained(args: argparse.Namespace) -> None:
-    """The machine's speed drifts, so the listing before the upserts is that of a second cluster."""
+    """The machine's speed drifts, so the last listing is compared with a second cluster's."""
     flags = [f"--cache={args.cache}"] if args.cache else []
     with cluster(args.build, *flags) as system:
         system.sql(*workloads.keys_table(KEYS))
+        measure(system, "A listing before them", on_keys(system, script(LISTING.format("")), 5))
         minutes = [measure(system, f"Minute {n + 1}", on_keys(system, workloads.UPSERT, 60))
                    for n in range(args.minutes)]
         first, last = ([statistics.mean(column) for column in zip(*part)]

@@ -236,7 +236,9 @@ def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
              "Memory of all servers": "{:,.0f} MiB"}
     head, body = ["Operation"], {name: [name] for name in forms}
     for rows in sizes.large_rows:
-        own = measure_large_table(Meridian(meridiand), rows, sizes.large_seconds)
+        # pgbench does not route, so the leaders must stay on its node when the table splits.
+        unbalanced = Meridian(meridiand, ("--cache=256MB", "--balance-after=24h"))
+        own = measure_large_table(unbalanced, rows, sizes.large_seconds)
         peer = measure_large_table(Postgres(), rows, sizes.large_seconds)
         head += [f"Meridian, {rows:,} rows", "PostgreSQL"]
         for name, form in forms.items():
