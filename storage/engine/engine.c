@@ -162,6 +162,7 @@ void engine_editor_fini(struct engine_editor *ed)
 {
     buf_fini(&ed->old_value);
     buf_fini(&ed->new_value);
+    buf_fini(&ed->replaced.key);
     buf_fini(&ed->run.last);
     buf_fini(&ed->run.end);
 }

@@ -25,6 +25,12 @@ struct engine_editor {
         struct buf last, end;
         bool knows_end;
     } run;
+    /* The pack in which a row was last replaced, and the new row's timestamp (mvcc_pack.c). */
+    struct {
+        struct buf key;
+        int64_t ts;
+    } replaced;
+    bool has_conflicted; /* set by the engine: an earlier attempt met another writer */
 };
 
 typedef enum status engine_edit_fn(struct engine_editor *ed, struct bytes key, struct bytes value,
@@ -69,7 +75,7 @@ enum { ENGINE_UNPACKED_KEY_MAX = 255 };
 /* A cursor's place within an engine row that holds several user rows (storage/mvcc/mvcc_pack.c). */
 struct engine_unpacked {
     uint8_t n; /* rows; every move of the cursor clears it */
-    uint8_t at, key_len;
+    uint8_t at, key_len, flags;
     int64_t ts;
     struct bytes value;
     uint8_t key[ENGINE_UNPACKED_KEY_MAX];

@@ -194,9 +194,10 @@ static enum status run_downwards(struct attempt *a, const struct engine_batch *b
 
 /* ST_RETRY: another writer was at the same keys, and nothing happened. */
 static enum status run_batch(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                             const atomic_bool *in_checkpoint, struct err *err)
+                             const atomic_bool *in_checkpoint, bool is_repeated, struct err *err)
 {
-    struct attempt a = {.s = s, .editor.c = wt_session_cursor(s, ENGINE_DATA)};
+    struct attempt a = {
+        .s = s, .editor = {.c = wt_session_cursor(s, ENGINE_DATA), .has_conflicted = is_repeated}};
     WT_SESSION *ws = s->session;
     enum status st = check(s, ws->begin_transaction(ws, NULL), "commit", err);
 
@@ -218,7 +219,7 @@ static enum status run_batch(struct wt_session *s, const struct engine_batch *ba
 enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
                               const atomic_bool *in_checkpoint, struct err *err)
 {
-    enum status st = run_batch(s, batch, syncs, in_checkpoint, err);
+    enum status st = run_batch(s, batch, syncs, in_checkpoint, false, err);
 
     for (int n = 0; st == ST_RETRY && n < CONFLICT_RETRIES; n++) {
         /* The other writer is in the middle of a short transaction, perhaps without a CPU. */
@@ -226,7 +227,7 @@ enum status wt_session_commit(struct wt_session *s, const struct engine_batch *b
             sched_yield();
         else
             mono_sleep_until(mono_now() + NS_PER_MS / 4);
-        st = run_batch(s, batch, syncs, in_checkpoint, err);
+        st = run_batch(s, batch, syncs, in_checkpoint, true, err);
     }
     return st;
 }

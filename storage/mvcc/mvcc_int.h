@@ -180,6 +180,11 @@ enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct 
 /* The edit that stores a version, which it gets in the old form. */
 enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
                            struct err *err) MRD_CHECKED;
+/* Returns whether v may replace the row of a pack under the edit's cursor, which has its key. */
+bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v);
+/* Does that, and leaves the row's former value in ed->old_value, in the head form. */
+enum status mvcc_pack_replace(struct engine_editor *ed, const struct mvcc_version *v,
+                              struct err *err) MRD_CHECKED;
 /* Cuts the pack under the edit's cursor before the cursor's row. If n_alone is 1, that row becomes a
  * head of its own. */
 enum status mvcc_pack_cut(struct engine_editor *ed, size_t n_alone, struct err *err) MRD_CHECKED;
@@ -218,7 +223,7 @@ static inline MRD_CHECKED enum status mvcc_version(struct engine_cursor *c,
         *out = (struct mvcc_version){.key = bytes_of(c->pack.key, c->pack.key_len),
                                      .ts = c->pack.ts,
                                      .value = c->pack.value,
-                                     .kind = MVCC_HEAD};
+                                     .kind = MVCC_HEAD | c->pack.flags};
         return ST_OK;
     }
     if (!c->placed || value.len < MVCC_HEAD_LEN ||

@@ -1,10 +1,10 @@
 /*
  * A pack is stored under the key that the head of its last row would have, so a seek finds the pack
- * that holds a key. Its rows are live, and have no note, no change index entry and no history. No
- * other engine row lies between its first and its last key. Its value is:
+ * that holds a key. Its rows are live, and have no note and no old-form version. No other engine
+ * row lies between its first and its last key. Its value is:
  *
  *   MVCC_PACK, u8 number of rows, u8 length of their common prefix, u64 lowest timestamp,
- *   for each row the u16 offset of its end,
+ *   for each row a u16: the offset of its end, and from FLAGS_SHIFT up the PACK_FLAGS of its kind,
  *   for each row: u8 length of the rest of its key, that rest, varint timestamp above the lowest,
  *   its value.
  */
@@ -15,6 +15,9 @@
 #include "storage/mvcc/mvcc_layout.h"
 
 enum { PACK_HEADER = 11, SHORT_REST = 16 };
+enum { PACK_FLAGS = MVCC_TRACKED | MVCC_LINKED, FLAGS_SHIFT = 11, OFFSET_MAX = 8191 };
+
+_Static_assert(((PACK_FLAGS << FLAGS_SHIFT) & OFFSET_MAX) == 0, "flags lie above the offset");
 
 _Static_assert((int)PACK_KEY_MAX < (int)ENGINE_UNPACKED_KEY_MAX, "a head's key has one more byte");
 
@@ -27,6 +30,14 @@ static size_t common_prefix(struct bytes a, struct bytes b)
     while (n < a.len && n < b.len && a.ptr[n] == b.ptr[n])
         n++;
     return n;
+}
+
+static void put_entry(uint8_t *pack, size_t i, size_t end, uint8_t flags)
+{
+    uint16_t entry = htole16((uint16_t)(end | (size_t)flags << FLAGS_SHIFT));
+
+    ASSERT(end <= OFFSET_MAX && (flags & ~PACK_FLAGS) == 0);
+    memcpy(pack + PACK_HEADER + 2 * i, &entry, sizeof entry);
 }
 
 static void encode(struct buf *out, const struct pack_row *rows, size_t n)
@@ -43,23 +54,43 @@ static void encode(struct buf *out, const struct pack_row *rows, size_t n)
     buf_put_u64(out, (uint64_t)lowest);
     (void)buf_extend(out, 2 * n);
     for (size_t i = 0; i < n; i++) {
-        uint16_t end;
-
         buf_put_u8(out, (uint8_t)(rows[i].key.len - prefix));
         buf_put(out, rows[i].key.ptr + prefix, rows[i].key.len - prefix);
         buf_put_varint(out, (uint64_t)rows[i].ts - (uint64_t)lowest);
         buf_put(out, rows[i].value.ptr, rows[i].value.len);
-        end = htole16((uint16_t)(out->len - start));
-        memcpy(out->ptr + start + PACK_HEADER + 2 * i, &end, sizeof end);
+        put_entry(out->ptr + start, i, out->len - start, rows[i].flags);
     }
+}
+
+static size_t entry_of_row(struct bytes pack, size_t i)
+{
+    uint16_t entry;
+
+    memcpy(&entry, pack.ptr + PACK_HEADER + 2 * i, sizeof entry);
+    return le16toh(entry);
+}
+
+static uint8_t flags_of_row(struct bytes pack, size_t i)
+{
+    return (entry_of_row(pack, i) >> FLAGS_SHIFT) & PACK_FLAGS;
 }
 
 static size_t end_of_row(struct bytes pack, size_t i)
 {
-    uint16_t end;
+    return entry_of_row(pack, i) & OFFSET_MAX;
+}
 
-    memcpy(&end, pack.ptr + PACK_HEADER + 2 * i, sizeof end);
-    return le16toh(end);
+static size_t start_of_row(struct bytes pack, size_t i)
+{
+    return i == 0 ? PACK_HEADER + 2 * (size_t)pack.ptr[1] : end_of_row(pack, i - 1);
+}
+
+static uint64_t lowest_timestamp(struct bytes pack)
+{
+    uint64_t lowest;
+
+    memcpy(&lowest, pack.ptr + 3, sizeof lowest);
+    return le64toh(lowest);
 }
 
 static bool is_header_good(struct bytes last_key, struct bytes pack)
@@ -73,10 +104,9 @@ static bool is_header_good(struct bytes last_key, struct bytes pack)
  * key of the row's head. Returns false if the row is malformed. */
 static inline bool decode_row(struct bytes pack, size_t i, uint8_t *key, struct pack_row *out)
 {
-    size_t prefix = pack.ptr[2], end = end_of_row(pack, i);
-    size_t start = i == 0 ? PACK_HEADER + 2 * (size_t)pack.ptr[1] : end_of_row(pack, i - 1);
+    size_t prefix = pack.ptr[2], start = start_of_row(pack, i), end = end_of_row(pack, i);
     const uint8_t *at, *stop;
-    uint64_t lowest, above = 0;
+    uint64_t above = 0;
     size_t n_rest;
 
     if (start >= end || end > pack.len)
@@ -103,8 +133,8 @@ static inline bool decode_row(struct bytes pack, size_t i, uint8_t *key, struct 
             return false;
         at = r.ptr;
     }
-    memcpy(&lowest, pack.ptr + 3, sizeof lowest);
-    out->ts = (tstamp)(le64toh(lowest) + above);
+    out->ts = (tstamp)(lowest_timestamp(pack) + above);
+    out->flags = flags_of_row(pack, i);
     out->key = bytes_of(key, prefix + n_rest);
     out->value = bytes_of(at, (size_t)(stop - at));
     return true;
@@ -125,6 +155,7 @@ enum status mvcc_pack_move(struct engine_cursor *c, size_t i, struct err *err)
         return malformed(err);
     c->pack.at = (uint8_t)i;
     c->pack.key_len = (uint8_t)row.key.len;
+    c->pack.flags = row.flags;
     c->pack.ts = row.ts;
     c->pack.value = row.value;
     return ST_OK;
@@ -161,6 +192,57 @@ enum status mvcc_seek_before(struct engine_cursor *c, struct bytes key, struct e
     if (st == ST_NOTFOUND)
         return mvcc_enter_at_end(c, engine_seek_before(c, key, err), err);
     return st != ST_OK ? st : mvcc_prev(c, err);
+}
+
+/* Replacing a row (PK4) */
+
+bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v)
+{
+    const struct engine_cursor *c = ed->c;
+    /* Rewriting the pack for each of its rows would cost more than cutting it. */
+    bool is_bulk = v->ts == ed->replaced.ts && bytes_eq(c->key, buf_bytes(&ed->replaced.key));
+
+    ASSERT(c->pack.n > 0);
+    if (v->ts < c->pack.ts && !MUTATED(late_write_stays_packed))
+        return false;
+    return !v->tombstone && v->moved.len == 0 && v->value.len <= PACK_VALUE_MAX &&
+           c->value.len + v->value.len <= 2 * (size_t)PACK_BYTES && !is_bulk && !ed->has_conflicted;
+}
+
+static void encode_head(struct buf *out, const struct pack_row *row)
+{
+    buf_reset(out);
+    buf_put_u8(out, MVCC_HEAD | row->flags);
+    buf_put_u64(out, (uint64_t)row->ts);
+    buf_put(out, row->value.ptr, row->value.len);
+}
+
+enum status mvcc_pack_replace(struct engine_editor *ed, const struct mvcc_version *v,
+                              struct err *err)
+{
+    struct engine_cursor *c = ed->c;
+    const struct bytes pack = c->value;
+    const size_t at = c->pack.at, start = start_of_row(pack, at), old_end = end_of_row(pack, at);
+    struct buf *out = &ed->new_value;
+    size_t end;
+
+    encode_head(
+        &ed->old_value,
+        &(struct pack_row){.value = c->pack.value, .ts = c->pack.ts, .flags = c->pack.flags});
+    buf_assign(out, bytes_of(pack.ptr, start + 1 + pack.ptr[start]));
+    buf_put_varint(out, (uint64_t)v->ts - lowest_timestamp(pack));
+    buf_put(out, v->value.ptr, v->value.len);
+    end = out->len;
+    buf_put(out, pack.ptr + old_end, pack.len - old_end);
+    put_entry(out->ptr, at, end, MUTATED(packed_row_unlinked) ? 0 : v->kind & PACK_FLAGS);
+    for (size_t i = at + 1; i < c->pack.n; i++) {
+        if (end_of_row(pack, i) <= old_end || end_of_row(pack, i) > pack.len)
+            return malformed(err);
+        put_entry(out->ptr, i, end + (end_of_row(pack, i) - old_end), flags_of_row(pack, i));
+    }
+    ed->replaced.ts = v->ts;
+    buf_assign(&ed->replaced.key, c->key);
+    return engine_edit_replace(c, buf_bytes(out), err);
 }
 
 /* Cutting (PK2) */
@@ -201,13 +283,10 @@ static enum status put_piece(struct engine_editor *ed, const struct pack_row *ro
     if (n == 0)
         return ST_OK;
     buf_reset(value);
-    if (n > 1) {
+    if (n > 1)
         encode(value, rows, n);
-    } else {
-        buf_put_u8(value, MVCC_HEAD);
-        buf_put_u64(value, (uint64_t)rows->ts);
-        buf_put(value, rows->value.ptr, rows->value.len);
-    }
+    else
+        encode_head(value, rows);
     return engine_edit_put(ed->c, bytes_of(rows[n - 1].key.ptr, rows[n - 1].key.len + 1),
                            buf_bytes(value), err);
 }

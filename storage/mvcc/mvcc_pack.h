@@ -21,6 +21,7 @@ enum {
 struct pack_row {
     struct bytes key, value;
     tstamp ts;
+    uint8_t flags; /* for storage/mvcc; 0 in a new row */
 };
 
 struct mvcc_packer {

@@ -203,12 +203,12 @@ static bool wants_rest_of_pack(const struct scan *s)
 {
     const struct engine_cursor *c = s->c;
 
-    return c->pack.n > 0 && s->slice->skip.span == NULL &&
+    return c->pack.n > 0 && c->pack.ts <= s->slice->t && s->slice->skip.span == NULL &&
            key_before_end(bytes_of(c->key.ptr, c->key.len - 1), s->end);
 }
 
-/* Forward: shows those rows until the slice is over, and moves on. They are live and have no other
- * versions, so their keys need not be compared or copied. */
+/* Forward: shows those rows until the slice is over or one is too new, and moves on. They are live
+ * and have no old-form versions, so their keys need not be compared or copied. */
 static enum status show_pack(struct scan *s, struct mvcc_version *v, struct err *err)
 {
     const struct engine_unpacked *row = &s->c->pack;
@@ -216,12 +216,15 @@ static enum status show_pack(struct scan *s, struct mvcc_version *v, struct err 
 
     end_run(s);
     for (;;) {
-        if (row->ts <= s->slice->t)
-            show_row(s, bytes_of(row->key, row->key_len), row->ts, row->value);
+        show_row(s, bytes_of(row->key, row->key_len), row->ts, row->value);
         look(s);
         if (row->at + 1 == row->n || slice_over(s))
             break;
         TRY(mvcc_pack_move(s->c, row->at + 1U, err));
+        if (row->ts > s->slice->t) {
+            begin_key(s, bytes_of(row->key, row->key_len));
+            return mvcc_version(s->c, v, err);
+        }
     }
     begin_key(s, bytes_of(row->key, row->key_len));
     s->finished = true;

@@ -86,6 +86,28 @@ static __attribute__((noinline)) enum status list_if_stub(struct write *w, struc
     return mvcc_list_stub(w->ed, w->key, large_get_stub(v.value), err);
 }
 
+static struct mvcc_version version_of(const struct write *w, bool linked)
+{
+    struct mvcc_version v = {.key = w->key, .ts = w->ts};
+    bool is_good = mvcc_decode_value(w->stored_value, &v);
+
+    ASSERT(is_good);
+    v.kind |= linked ? MVCC_LINKED : 0;
+    return v;
+}
+
+/* Leaves the head's former value in the editor's old_value. */
+static enum status overwrite_head(struct write *w, bool linked, struct err *err)
+{
+    if (w->c->pack.n > 0) {
+        const struct mvcc_version v = version_of(w, linked);
+
+        return mvcc_pack_replace(w->ed, &v, err);
+    }
+    buf_assign(&w->ed->old_value, engine_value(w->c));
+    return engine_edit_replace(w->c, head_form(w, linked), err);
+}
+
 /* H1. The cursor is on the head, which is not above the write. */
 static enum status replace_head(struct write *w, const struct mvcc_version *head, struct err *err)
 {
@@ -93,8 +115,7 @@ static enum status replace_head(struct write *w, const struct mvcc_version *head
     bool linked = is_newer || mvcc_is_linked(head);
     enum status st;
 
-    buf_assign(&w->ed->old_value, engine_value(w->c));
-    TRY(engine_edit_replace(w->c, head_form(w, linked), err));
+    TRY(overwrite_head(w, linked, err));
     if (is_newer)
         TRY(put_in_region(w, MVCC_REGION_PAST, w->ts, buf_bytes(&w->ed->old_value), err));
     if (head->value.len == LARGE_STUB_BYTES && is_newer)
@@ -168,8 +189,8 @@ out:
 }
 
 /* Seeks the first row at or after the key. A pack that holds the key, or lies around it, is cut
- * first (PK2). */
-static enum status seek_unpacked(struct write *w, struct mvcc_version *out, struct err *err)
+ * first (PK2), unless it takes the write (PK4). */
+static enum status seek_writable(struct write *w, struct mvcc_version *out, struct err *err)
 {
     bool holds_key;
     enum status st;
@@ -179,6 +200,12 @@ static enum status seek_unpacked(struct write *w, struct mvcc_version *out, stru
     holds_key = w->c->pack.n > 0 && bytes_eq(out->key, w->key);
     if (!holds_key && (!mvcc_is_inside_pack(w->c) || MUTATED(new_key_leaves_pack_whole)))
         return ST_OK;
+    if (holds_key) {
+        const struct mvcc_version v = version_of(w, false);
+
+        if (mvcc_pack_takes(w->ed, &v))
+            return ST_OK;
+    }
     TRY(mvcc_pack_cut(w->ed, holds_key, err));
     TRY(mvcc_seek(w->c, w->head_key, err));
     st = mvcc_version(w->c, out, err);
@@ -200,7 +227,7 @@ static enum status find_newest(struct write *w, struct mvcc_version *out, struct
         buf_assign(&run->last, w->key);
         return ST_NOTFOUND;
     }
-    st = seek_unpacked(w, out, err);
+    st = seek_writable(w, out, err);
     run->knows_end = st == ST_NOTFOUND || (st == ST_OK && !bytes_eq(out->key, w->key));
     if (!run->knows_end)
         return st;
@@ -357,7 +384,8 @@ enum status mvcc_import(struct mvcc_packer *p, const struct mvcc_import *row, st
     is_past = is_version_of(row->previous, v.key, &end);
     linked = row->next.len == 0 || is_version_of(row->next, v.key, &unused);
     if (!is_past && !linked && v.kind == MVCC_VALUE)
-        return mvcc_packer_put(p, (struct pack_row){v.key, v.value, v.ts}, err);
+        return mvcc_packer_put(p, (struct pack_row){.key = v.key, .value = v.value, .ts = v.ts},
+                               err);
     TRY(mvcc_packer_flush(p, err));
     if (is_past) {
         struct bytes stored = past_key_of(&k, MVCC_REGION_PAST, v.key, end);

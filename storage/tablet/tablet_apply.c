@@ -51,7 +51,8 @@ enum status tablet_put_version(struct mvcc_packer *p, const struct record_write 
     enum status st;
 
     if (!w->tracked && !w->tombstone && w->moved.len == 0)
-        return mvcc_packer_put(p, (struct pack_row){w->key, w->value, ts}, err);
+        return mvcc_packer_put(p, (struct pack_row){.key = w->key, .value = w->value, .ts = ts},
+                               err);
     st = mvcc_packer_flush(p, err);
     if (st != ST_OK)
         return st;

@@ -147,7 +147,7 @@ static void load(struct world *w, struct engine_txn *x)
 
         if (rng_chance(&w->rng, 0.2))
             continue;
-        OK(mvcc_packer_put(&packer, (struct pack_row){w->keys[key], value, v.ts}, NULL));
+        OK(mvcc_packer_put(&packer, (struct pack_row){w->keys[key], value, v.ts, 0}, NULL));
         remember(w, v);
     }
     OK(mvcc_packer_flush(&packer, NULL));

@@ -274,7 +274,7 @@ static void pack_rows(struct row_store *s, struct engine_txn *x, int first, int 
         keys[row] = key_of(1, row);
         OK(mvcc_packer_put(
             &packer,
-            (struct pack_row){bytes_of(&keys[row], sizeof *keys), bytes_of(&ts, sizeof ts), ts},
+            (struct pack_row){bytes_of(&keys[row], sizeof *keys), bytes_of(&ts, sizeof ts), ts, 0},
             NULL));
     }
     OK(mvcc_packer_flush(&packer, NULL));
@@ -313,6 +313,70 @@ static void loaded_rows_share_engine_rows(void **state)
         assert_int_equal(get(s, row, 10), 10);
         assert_int_equal(get(s, row, 9), 0);
     }
+    row_store_close(s);
+}
+
+static uint64_t moves_of_scan(struct row_store *s, uint64_t n_rows)
+{
+    s->n_moves = 0;
+    assert_int_equal(scan(s), n_rows);
+    return s->n_moves;
+}
+
+static void updated_rows_stay_in_their_pack(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_WIREDTIGER);
+    struct mvcc_digest loaded, then;
+
+    (void)state;
+    load(s, 0, 640, 1, 10);
+    OK(mvcc_digest(s->e, all.start, all.end, 10, &loaded, NULL));
+    for (int i = 0; i < 2 * 640; i++)
+        put(s, i * 7 % 640, ERA + i);
+    assert_in_range(moves_of_scan(s, 640), 10, 20);
+    for (int i = 0; i < 2 * 640; i++) {
+        assert_int_equal(get(s, i * 7 % 640, ERA + i), ERA + i);
+        assert_int_equal(get(s, i * 7 % 640, ERA + i - 1), i < 640 ? 10 : ERA + i - 640);
+    }
+    OK(mvcc_digest(s->e, all.start, all.end, 10, &then, NULL));
+    assert_memory_equal(&then, &loaded, sizeof then);
+    delete (s, 100, 2 * ERA); /* the pieces of a cut pack keep their history */
+    assert_int_equal(get(s, 99, 10), 10);
+    assert_int_equal(get(s, 100, 10), 10);
+    assert_int_equal(get(s, 101, 10), 10);
+    row_store_close(s);
+}
+
+static void late_write_cuts_its_pack(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+
+    (void)state;
+    load(s, 0, 10, 1, 20);
+    put(s, 5, 10);
+    assert_int_equal(get(s, 5, 19), 10);
+    assert_int_equal(get(s, 5, 20), 20);
+    row_store_close(s);
+}
+
+static void bulk_update_and_growth_cut_a_pack(void **state)
+{
+    static const uint8_t wide[PACK_VALUE_MAX];
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+    struct engine_txn *x;
+
+    (void)state;
+    load(s, 0, 64, 1, 10);
+    for (int row = 0; row < 64; row++) {
+        OK(engine_begin(s->e, &x, NULL));
+        OK(mvcc_put(x, KEY(1, row), 20 + row, bytes_of(wide, sizeof wide), NULL));
+        OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+    }
+    assert_in_range(moves_of_scan(s, 64), 64 * sizeof wide / (2 * (size_t)PACK_BYTES), 40);
+    OK(mvcc_clear(s->e, all, NULL));
+    load(s, 0, 64, 1, 10);
+    put_rows(s, 1, 0, 64, 20);
+    assert_in_range(moves_of_scan(s, 64), 64, 70);
     row_store_close(s);
 }
 
@@ -446,6 +510,38 @@ static void concurrent_writers_lose_no_version(void **state)
     row_store_close(s);
 }
 
+static void *write_own_row(void *arg)
+{
+    const struct writer *w = arg;
+
+    for (int turn = 0; turn < TURNS; turn++)
+        put(w->s, turn / 10 * 64 + w->number, time_of(turn, w->number));
+    return NULL;
+}
+
+/* A split cuts no pack, so the workers of two tablets can write one. */
+static void writers_that_share_a_pack_lose_no_row(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_WIREDTIGER);
+    struct writer writers[WRITERS];
+
+    (void)state;
+    load(s, 0, TURNS / 10 * 64, 1, 1);
+    for (int i = 0; i < WRITERS; i++) {
+        writers[i] = (struct writer){.s = s, .number = i};
+        assert_int_equal(pthread_create(&writers[i].thread, NULL, write_own_row, &writers[i]), 0);
+    }
+    for (int i = 0; i < WRITERS; i++)
+        assert_int_equal(pthread_join(writers[i].thread, NULL), 0);
+    for (int i = 0; i < TURNS * WRITERS; i++) {
+        const int turn = i / WRITERS, row = turn / 10 * 64 + i % WRITERS;
+
+        assert_int_equal(get(s, row, time_of(0, i)), time_of(0, i));
+        assert_int_equal(get(s, row, 1), 1);
+    }
+    row_store_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,11 +555,15 @@ int main(void)
         cmocka_unit_test(record_added_above_the_horizon_escapes_truncation),
         cmocka_unit_test(record_added_by_a_neighbour_escapes_truncation),
         cmocka_unit_test(loaded_rows_share_engine_rows),
+        cmocka_unit_test(updated_rows_stay_in_their_pack),
+        cmocka_unit_test(late_write_cuts_its_pack),
+        cmocka_unit_test(bulk_update_and_growth_cut_a_pack),
         cmocka_unit_test(rows_between_those_of_a_pack_are_found),
         cmocka_unit_test(clearing_spares_the_neighbours_in_a_pack),
         cmocka_unit_test(pack_is_cut_out_of_the_tombstone_span_cache),
         cmocka_unit_test(malformed_pack_is_refused),
         cmocka_unit_test(concurrent_writers_lose_no_version),
+        cmocka_unit_test(writers_that_share_a_pack_lose_no_row),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
