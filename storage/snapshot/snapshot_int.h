@@ -19,6 +19,7 @@ struct snapshot_walk {
     const struct buf *
         intents; /* likewise, of transactions whose writes went ahead; the writes stand in the engine either way */
     struct buf from; /* key to go on from; empty: the begin */
+    size_t per_era;  /* for mvcc_ahead_new() */
     bool done;
     bool witness; /* there are no rows */
 };

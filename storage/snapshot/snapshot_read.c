@@ -174,7 +174,7 @@ static void go_on_from_version(struct snapshot_walk *w, struct bytes key, tstamp
 
 static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struct err *err)
 {
-    struct mvcc_iter it = {.c = s->c, .ahead = mvcc_ahead_new()};
+    struct mvcc_iter it = {.c = s->c, .ahead = mvcc_ahead_new(w->per_era)};
     struct buf value = {0};
     struct bytes key;
     tstamp ts;
@@ -200,7 +200,7 @@ static enum status walk_versions(struct snapshot_walk *w, struct slice *s, struc
         go_on_from_version(w, it.v.key, it.v.ts - 1); /* the engine may end its snapshot */
         st = mvcc_iter_next(&it, err);
     }
-    mvcc_ahead_free(it.ahead);
+    w->per_era = mvcc_ahead_free(it.ahead);
     buf_fini(&value);
     return st;
 }

@@ -37,21 +37,36 @@ static void write_history(struct row_store *s, struct history h)
     }
 }
 
-/* Appends all versions to `out`, and returns the number of seeks. */
-static uint64_t walk(struct row_store *s, struct mvcc_ahead *ahead, struct buf *out)
+/* Appends all versions to `out`, in slices as a replica snapshot does. Returns the seeks. */
+static uint64_t walk(struct row_store *s, bool reads_ahead, struct buf *out)
 {
-    struct mvcc_iter it = {.ahead = ahead};
+    enum { SLICE_VERSIONS = 1000 };
+    struct buf key = {0};
+    tstamp ts = TSTAMP_MAX;
+    size_t per_era = 0;
     enum status st;
 
     s->n_seeks = 0;
-    OK(engine_cursor_open(s->e, ENGINE_DATA, &it.c, NULL));
-    for (st = mvcc_iter_seek(&it, bytes_str(""), TSTAMP_MAX, NULL); st == ST_OK;
-         st = mvcc_iter_next(&it, NULL)) {
-        mvcc_encode(out, it.v.key, it.v.ts);
-        buf_put_bytes(out, it.v.value);
-    }
+    do {
+        struct mvcc_iter it = {.ahead = reads_ahead ? mvcc_ahead_new(per_era) : NULL};
+
+        OK(engine_cursor_open(s->e, ENGINE_DATA, &it.c, NULL));
+        st = mvcc_iter_seek(&it, buf_bytes(&key), ts, NULL);
+        for (int n = 0; st == ST_OK && n < SLICE_VERSIONS; n++) {
+            mvcc_encode(out, it.v.key, it.v.ts);
+            buf_put_bytes(out, it.v.value);
+            st = mvcc_iter_next(&it, NULL);
+        }
+        if (st == ST_OK) {
+            buf_assign(&key, it.v.key);
+            ts = it.v.ts;
+        }
+        if (reads_ahead)
+            per_era = mvcc_ahead_free(it.ahead);
+        engine_cursor_close(it.c);
+    } while (st == ST_OK);
     assert_int_equal(st, ST_NOTFOUND);
-    engine_cursor_close(it.c);
+    buf_fini(&key);
     return s->n_seeks;
 }
 
@@ -59,17 +74,15 @@ static uint64_t walk(struct row_store *s, struct mvcc_ahead *ahead, struct buf *
 static uint64_t compare_walks(struct history h)
 {
     struct row_store *s = row_store_open(ROWS_IN_MEMORY);
-    struct mvcc_ahead *ahead = mvcc_ahead_new();
     struct buf plain = {0}, read_ahead = {0};
     uint64_t n_plain, n_ahead;
 
     write_history(s, h);
-    n_plain = walk(s, NULL, &plain);
-    n_ahead = walk(s, ahead, &read_ahead);
+    n_plain = walk(s, false, &plain);
+    n_ahead = walk(s, true, &read_ahead);
     assert_true(bytes_eq(buf_bytes(&plain), buf_bytes(&read_ahead)));
     buf_fini(&plain);
     buf_fini(&read_ahead);
-    mvcc_ahead_free(ahead);
     row_store_close(s);
     return 100 * n_ahead / n_plain;
 }

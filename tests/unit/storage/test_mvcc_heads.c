@@ -272,7 +272,7 @@ static void read_all(struct world *w, struct rows *out)
     enum status st;
 
     do {
-        struct mvcc_iter it = {.ahead = mvcc_ahead_new()};
+        struct mvcc_iter it = {.ahead = mvcc_ahead_new(rng_below(&w->rng, 8))};
 
         OK(engine_cursor_open(w->store->e, ENGINE_DATA, &it.c, NULL));
         for (st = mvcc_iter_seek(&it, key, t, NULL); st == ST_OK && rng_chance(&w->rng, 0.8);
