@@ -23,12 +23,10 @@ enum {
     COLLECT_PAUSE_NS = 10 * NS_PER_MS, /* between slices */
     COLLECT_VERSIONS = 2048,           /* looked at in a slice */
     LOW_DISK_VERSIONS = 256,           /* likewise, between two checkpoints on a full disk */
-    MOVED_IN_A_ROUND = 8, /* parts of large transactions; with fewer, a load leaves a backlog */
-    MOVED_AT_ONCE = 32,   /* likewise, while the worker waits for them */
-    ROOM_CHECKPOINTS = 2, /* behind so many what was removed is free */
-    SPACING = 10,         /* costly checkpoints are so many times their CPU time apart, */
-    SPACING_MAX = 10,     /* but at most so many intervals, or times the log's limit */
-    PHASES = 5,           /* of the time between two checkpoints */
+    ROOM_CHECKPOINTS = 2,              /* behind so many what was removed is free */
+    SPACING = 10,                  /* costly checkpoints are so many times their CPU time apart, */
+    SPACING_MAX = 10,              /* but at most so many intervals, or times the log's limit */
+    PHASES = 5,                    /* of the time between two checkpoints */
     KEEP_BYTES = 64 * 1024 * 1024, /* of the log's end are enough, however few slots that is */
     TAIL_QUIET_S = 30              /* without writes, after which the log's end is not kept */
 };
@@ -673,10 +671,9 @@ static bool collect(struct upkeep *u, struct group *g)
 /* Resolves some intents, and saves the size that results. True: there is more to do. */
 static bool move(struct upkeep *u, struct group *g)
 {
-    size_t n = atomic_exchange(&g->awaits_move, false) ? MOVED_AT_ONCE : MOVED_IN_A_ROUND;
     bool more;
     struct err err;
-    enum status st = tablet_move(g->tablet, n, &more, &err);
+    enum status st = group_move_intents(g, &more, &err);
 
     if (st == ST_OK)
         st = tablet_save_size(g->tablet, &err);

@@ -7,6 +7,10 @@
 #include "storage/store_int.h"
 
 enum { APPLY_RETRY_NS = 100 * NS_PER_MS, MOVE_WAIT_NS = 10 * NS_PER_MS };
+enum {
+    MOVED_IN_A_ROUND = 8, /* parts of large transactions; with fewer, a load leaves a backlog */
+    MOVED_AT_ONCE = 32    /* likewise, while the worker waits for them */
+};
 
 /* Payloads of slots from..; those that Paxos no longer holds come from the log. */
 static enum status gather(struct group *g, slot_no from, struct bytes **out, size_t *out_n,
@@ -186,6 +190,13 @@ static bool waits_for_intents(struct group *g, const struct bytes *payloads, siz
     atomic_store(&g->awaits_move, true);
     upkeep_call(g->store->upkeep);
     return true;
+}
+
+enum status group_move_intents(struct group *g, bool *out_more, struct err *err)
+{
+    size_t n = atomic_exchange(&g->awaits_move, false) ? MOVED_AT_ONCE : MOVED_IN_A_ROUND;
+
+    return tablet_move(g->tablet, n, out_more, err);
 }
 
 /* M20: one large engine transaction costs less than many small ones. */

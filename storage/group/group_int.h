@@ -270,6 +270,8 @@ void group_tell_lost(struct group *g, const char *why); /* once a term; not befo
 void group_watch_frozen(struct group *g);
 /* What is chosen, as far as one engine transaction goes. */
 void group_apply(struct group *g);
+/* For upkeep: resolves one round's share of the committed intents (M16). */
+enum status group_move_intents(struct group *g, bool *out_more, struct err *err) MRD_CHECKED;
 /* Tells whether the next slot to apply changes the range, or must be read from the log. */
 bool group_must_apply_alone(struct group *g);
 /* The other slots, for apply_round.h. False: there are none to apply now. The payloads are valid
