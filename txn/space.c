@@ -211,8 +211,8 @@ static bool sleep_until(struct txn_space *s, int64_t end_mono, bool doze)
 
     pthread_mutex_lock(&s->mu);
     while (!atomic_load(&s->stopped) && (!doze || atomic_load(&s->dozing))) {
-        int64_t now = mono_now(),
-                next = s->alarm_mono != 0 && s->alarm_mono < end_mono ? s->alarm_mono : end_mono;
+        int64_t now = mono_now(), at = s->alarm_mono > s->calm_mono ? s->alarm_mono : s->calm_mono;
+        int64_t next = s->alarm_mono != 0 && at < end_mono ? at : end_mono;
         struct timespec until = cond_deadline(next > now ? next - now : 0);
 
         if (now >= next) {
@@ -227,16 +227,27 @@ static bool sleep_until(struct txn_space *s, int64_t end_mono, bool doze)
     return rings;
 }
 
+/* A round looks at every waiting task, so the rounds are further apart when there are many. */
+static void ring(struct txn_space *s)
+{
+    enum { PAUSE_NS_PER_TASK = 500 };
+    struct alarm_round round = {.now_mono = mono_now()};
+
+    service_end_waits(&s->service, round.now_mono, &round);
+    op_lists_kick(&s->ops, &round);
+    s->calm_mono = round.now_mono + (int64_t)(s->ops.n + s->service.n) * PAUSE_NS_PER_TASK;
+    if (round.next_mono != 0)
+        space_alarm(s, round.next_mono);
+}
+
 /* False: the space stops. */
 static bool sleep_tick(struct txn_space *s)
 {
     bool doze = lie_down(s);
     int64_t end_mono = mono_now() + (doze ? SPACE_DOZE_MS : SPACE_TICK_MS) * (int64_t)NS_PER_MS;
 
-    while (sleep_until(s, end_mono, doze)) {
-        service_end_waits(&s->service, mono_now());
-        op_lists_kick(&s->ops);
-    }
+    while (sleep_until(s, end_mono, doze))
+        ring(s);
     atomic_store(&s->dozing, false);
     return !atomic_load(&s->stopped);
 }
@@ -287,7 +298,7 @@ static void tick(struct txn_space *s)
     for (size_t i = 0; i < s->n_awake; i++)
         leader_tick(space_leader(s->awake[i]), now);
     service_tick(&s->service, now);
-    op_lists_kick(&s->ops);
+    op_lists_kick(&s->ops, NULL);
     many_look_after(s, now);
     renew(s);
     space_release_again(s);
@@ -563,7 +574,7 @@ void txn_space_stop(struct txn_space *s)
     for (struct group *g = NULL; (g = store_next_group(s->o.store, g)) != NULL;)
         leader_stop(space_leader(g));
     service_stop(&s->service);
-    op_lists_kick(&s->ops);
+    op_lists_kick(&s->ops, NULL);
     /* A task that has not seen `stopped` may be inside a call of rpc, which is closed next. */
     pool_await_running(s->pool);
     if (s->lane_pool != NULL) { /* a lane may outlive its scan, but not the store or rpc */
@@ -584,7 +595,7 @@ void space_work_ended(struct txn_space *s)
 /* Asynchronous operations end by themselves: the store and rpc have stopped, so that all have their answers. */
 static void wait_for_ops(struct txn_space *s)
 {
-    op_lists_kick(&s->ops);
+    op_lists_kick(&s->ops, NULL);
     space_drop_releases(s);
     many_forsake(s);
     pthread_mutex_lock(&s->mu);

@@ -91,6 +91,7 @@ struct txn_space {
     _Atomic bool releasing_lease; /* the schema lease is no longer renewed */
     _Atomic bool dozing;          /* the ticker sleeps for long: what begins rouses it */
     int64_t alarm_mono;           /* mu; 0: none is set */
+    int64_t calm_mono;            /* the ticker's: no alarm rings before */
     _Atomic uint32_t next_id;
     pthread_t ticker;
     int64_t told_mono;                /* the ticker's: when open transactions were named last */
@@ -342,7 +343,8 @@ void space_wait(struct txn_space *s, pthread_cond_t *cond, pthread_mutex_t *mu);
 enum status space_wait_after(struct txn_space *s, tstamp t, int64_t deadline_mono_ns,
                              struct err *err) MRD_CHECKED;
 
-/* Asynchronous operations, and requests of others whose time is over, are kicked then, ahead of the tick. One alarm stands at a time, the earliest. Stepped by hand it does nothing. Takes `mu`. */
+/* Has the ticker kick the tasks that are due then (txn/rpc/alarm.h). Stepped by hand it does
+ * nothing. Takes `mu`. */
 void space_alarm(struct txn_space *s, int64_t mono_ns);
 void space_rouse(struct txn_space *s); /* something begins that has deadlines; no lock is held */
 /* The replica of the tablet with the first key of [start, end) that can answer a read at t by itself; below: with the last one. NULL: none

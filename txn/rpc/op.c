@@ -822,6 +822,7 @@ void op_init(struct op *op, struct txn_space *s, enum request_kind kind, struct 
     op->waits_since = op->first_wait = op->waited_ns = op->alone_since = op->long_at = 0;
     op->waits_long = NULL;
     atomic_store_explicit(&op->interrupted, false, memory_order_relaxed);
+    atomic_store_explicit(&op->alarm_mono, 0, memory_order_relaxed);
     op->cancel = NULL;
     op->finished = NULL;
     op->told = (struct txn_told){0};
@@ -907,6 +908,12 @@ enum status op_result(const struct op *op, struct err *err)
     return op->st;
 }
 
+static void set_alarm(struct op *op, int64_t at_mono)
+{
+    atomic_store(&op->alarm_mono, at_mono);
+    space_alarm(op->s, at_mono);
+}
+
 /* The space's ticker kicks it for deadlines and pauses. */
 static bool run_async(struct task *j)
 {
@@ -922,9 +929,9 @@ static bool run_async(struct task *j)
     op_release_batch(op, n_holds + (op->phase == OP_OVER ? op->n_batch_holds : 0));
     /* A decision that has met a hand-over holds its locks until it is sent again. */
     if (op->phase == OP_PAUSED && op->pause_ns <= (int64_t)ALARM_MAX_US * NS_PER_US)
-        space_alarm(s, op->due);
+        set_alarm(op, op->due);
     if (op->phase == OP_PARKED && op->batch != NULL && op->lock_timeout_ns != 0)
-        space_alarm(s, op->waits_since + op->lock_timeout_ns);
+        set_alarm(op, op->waits_since + op->lock_timeout_ns);
     if (op->phase != OP_OVER)
         return false;
     if (op_lists_remove(&s->ops, op))

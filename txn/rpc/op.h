@@ -64,17 +64,18 @@ struct op {
     bool asks_around; /* the last try was not with the leader that is known here */
     bool
         moved; /* ended with ST_RETRY: the group where the transaction has locks does not hold the key any more */
-    unsigned n_tries, n_hops; /* nodes that were asked where the tablet is, and that knew */
-    node_id better;           /* whoever was asked last says that this one leads; 0: not that */
-    int64_t alone_since;      /* no leader has answered since */
-    bool was_extended;        /* ... or since it first heard of another leader after that */
-    int64_t waits_since;      /* a leader keeps it waiting since then; 0: none does */
-    int64_t first_wait;       /* when any leader first kept it waiting; 0: none has */
-    int64_t waited_ns;        /* in earlier waits; counted only under a lock timeout */
-    int64_t long_at;          /* when waits_long is due; 0: it does not wait */
-    _Atomic bool interrupted; /* ... at once */
-    int64_t due, pause_ns;    /* PAUSED */
-    struct leader *leader;    /* on this node, which was asked last */
+    unsigned n_tries, n_hops;   /* nodes that were asked where the tablet is, and that knew */
+    node_id better;             /* whoever was asked last says that this one leads; 0: not that */
+    int64_t alone_since;        /* no leader has answered since */
+    bool was_extended;          /* ... or since it first heard of another leader after that */
+    int64_t waits_since;        /* a leader keeps it waiting since then; 0: none does */
+    int64_t first_wait;         /* when any leader first kept it waiting; 0: none has */
+    int64_t waited_ns;          /* in earlier waits; counted only under a lock timeout */
+    int64_t long_at;            /* when waits_long is due; 0: it does not wait */
+    _Atomic bool interrupted;   /* ... at once */
+    _Atomic int64_t alarm_mono; /* of an asynchronous one; see alarm.h */
+    int64_t due, pause_ns;      /* PAUSED */
+    struct leader *leader;      /* on this node, which was asked last */
     struct leader_wait wait;
     _Atomic bool woken;
     struct op_reply *reply; /* CALLED */

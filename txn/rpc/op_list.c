@@ -42,12 +42,13 @@ bool op_lists_remove(struct op_lists *all, struct op *op)
     return --all->n == 0;
 }
 
-void op_lists_kick(struct op_lists *all)
+void op_lists_kick(struct op_lists *all, struct alarm_round *round)
 {
     for (struct op_list *list = all->lists; all->n > 0 && list < all->lists + OP_LISTS; list++) {
         pthread_mutex_lock(&list->mu);
         for (struct op *op = list->first; op != NULL; op = op->next)
-            task_kick(&op->task);
+            if (round == NULL || alarm_is_due(round, &op->alarm_mono))
+                task_kick(&op->task);
         pthread_mutex_unlock(&list->mu);
     }
 }

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "txn/rpc/alarm.h"
+
 struct op;
 
 enum { OP_LISTS = 16 };
@@ -30,7 +32,8 @@ void op_lists_init(struct op_lists *all);
 void op_lists_add(struct op_lists *all, struct op *op, bool claims);
 /* Returns true if it was the last one. */
 bool op_lists_remove(struct op_lists *all, struct op *op);
-void op_lists_kick(struct op_lists *all);
+/* Kicks the operations that are due in the round, or all if it is NULL. */
+void op_lists_kick(struct op_lists *all, struct alarm_round *round);
 void op_lists_fini(struct op_lists *all);
 
 #endif

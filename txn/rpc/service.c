@@ -53,7 +53,7 @@ struct served {
     bool parked;
     _Atomic bool woken;
     _Atomic int64_t wait_until; /* mono; INT64_MAX: not decoded yet */
-    _Atomic bool looks_soon;    /* the next alarm or tick kicks it */
+    _Atomic int64_t alarm_mono; /* see alarm.h */
     int64_t stale_since;        /* for lease_wait_next() */
     struct served *next, *prev;
 };
@@ -184,6 +184,12 @@ static enum status decode(struct served *x, struct err *err)
     return ST_OK;
 }
 
+static void set_alarm(struct served *x, int64_t at_mono)
+{
+    atomic_store(&x->alarm_mono, at_mono);
+    space_alarm(x->v->s, at_mono);
+}
+
 /* True: it has time left, and is kicked when that is over. */
 static bool may_wait(struct served *x)
 {
@@ -192,7 +198,7 @@ static bool may_wait(struct served *x)
     if (x->v->stopping || left <= 0 || (x->batch != NULL && batch_reply_is_urgent(x->batch)))
         return false;
     if (left < (int64_t)SPACE_TICK_MS * NS_PER_MS * 19 / 10) /* a timeout has shortened the wait */
-        space_alarm(x->v->s, until);
+        set_alarm(x, until);
     return true;
 }
 
@@ -242,8 +248,7 @@ static bool awaits_lease(struct served *x)
 
     if (look_at == 0 || !may_wait(x))
         return false;
-    x->looks_soon = true;
-    space_alarm(x->v->s, look_at);
+    set_alarm(x, look_at < x->wait_until ? look_at : x->wait_until);
     return true;
 }
 
@@ -648,15 +653,15 @@ void service_init(struct service *v, struct txn_space *s)
 void service_tick(struct service *v, int64_t mono_ns)
 {
     gateway_watch_tick(v, mono_ns);
-    service_end_waits(v, mono_ns);
+    service_end_waits(v, mono_ns, &(struct alarm_round){.now_mono = INT64_MAX});
 }
 
-void service_end_waits(struct service *v, int64_t mono_ns)
+void service_end_waits(struct service *v, int64_t mono_ns, struct alarm_round *round)
 {
     for (struct service_shard *h = v->shards; v->n > 0 && h < v->shards + SERVICE_SHARDS; h++) {
         pthread_mutex_lock(&h->mu);
         for (struct served *x = h->head; x != NULL; x = x->next)
-            if (atomic_load(&x->wait_until) <= mono_ns || atomic_exchange(&x->looks_soon, false))
+            if (alarm_is_due(round, &x->alarm_mono) || atomic_load(&x->wait_until) <= mono_ns)
                 task_kick(&x->task);
         pthread_mutex_unlock(&h->mu);
     }
@@ -670,7 +675,7 @@ bool service_idle(struct service *v)
 void service_stop(struct service *v)
 {
     v->stopping = true;
-    service_end_waits(v, INT64_MAX);
+    service_end_waits(v, INT64_MAX, &(struct alarm_round){.now_mono = INT64_MAX});
     for (struct service_shard *h = v->shards; h < v->shards + SERVICE_SHARDS; h++) {
         pthread_mutex_lock(&h->mu);
         while (h->head != NULL)

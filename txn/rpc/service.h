@@ -14,6 +14,7 @@
 #include <stdbool.h>
 
 #include "base/rpc.h"
+#include "txn/rpc/alarm.h"
 
 struct txn_space;
 struct served;
@@ -53,8 +54,8 @@ void service_deliver(struct service *v, const struct rpc_msg *msg); /* any threa
 /* Serves a WIRE_HEARD or WIRE_STUCK from this node itself. */
 void service_take_ids(struct service *v, uint16_t type, struct bytes ids);
 void service_tick(struct service *v, int64_t mono_ns);
-/* Kicks the requests that have been parked for as long as they may. */
-void service_end_waits(struct service *v, int64_t mono_ns);
+/* Kicks the requests that have been parked for as long as they may, or are due in the round. */
+void service_end_waits(struct service *v, int64_t mono_ns, struct alarm_round *round);
 bool service_idle(struct service *v); /* it serves nothing now */
 void service_stop(struct service *v); /* nothing is parked afterwards; blocks for a moment */
 void service_gone(struct service *v); /* rpc is closed */
