@@ -32,6 +32,7 @@
 #include "storage/engine/engine_wt_compressor.h"
 #include "storage/engine/engine_wt_encryptor.h"
 #include "storage/engine/engine_wt_files.h"
+#include "storage/engine/engine_wt_room.h"
 #include "storage/engine/engine_wt_session.h"
 #include "storage/engine/staged_store.h"
 #include "storage/engine/store_directory.h"
@@ -40,9 +41,6 @@ enum {
     WRITERS_MAX = 24,      /* the most workers, and the other threads that commit */
     SESSIONS_INTERNAL = 64 /* the library's own, generously */
 };
-/* A look at the cache gathers all of the library's statistics, so it is not done more often. */
-#define LOOK_NS          (5 * NS_PER_MS)
-#define SNAPSHOT_WAIT_NS (200 * NS_PER_MS)
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
 #define MIB ((uint64_t)1 << 20)
@@ -92,13 +90,7 @@ struct wt_engine {
         writers; /* for commits, which wait for nothing: a thread with a cursor open can commit */
     pthread_mutex_t upkeep_mu; /* guards upkeep: opening and checkpoints */
     WT_SESSION *upkeep;
-    uint64_t cache_bytes;
-    pthread_mutex_t look_mu; /* guards statistics */
-    WT_CURSOR *statistics;
-    _Atomic int64_t look_at_ns; /* when to look at the cache again */
-    _Atomic int64_t cold_mono;  /* when the disk was last read, or the cache was short of room */
-    atomic_bool is_tight;
-    struct wt_stall stall;
+    struct wt_room room;
     atomic_bool in_checkpoint;
     atomic_bool has_written_data; /* since it was opened */
     atomic_ullong syncs, checkpoints;
@@ -198,41 +190,6 @@ out:
     return st;
 }
 
-/* -- room in the cache --
- * What a snapshot may still have to see cannot leave the cache but by way of the lookaside, to which the
- * engine turns once its dirty share is half way from target to trigger. A reader that got no processor may
- * hold its snapshot for long; so when the cache grows tight, writers let those end that stand open. */
-
-static void look_at_cache(struct wt_engine *e, int64_t now)
-{
-    uint64_t dirty, used, tight = e->cache_bytes * DIRTY_TIGHT / 100;
-
-    if (pthread_mutex_trylock(&e->look_mu) != 0)
-        return; /* somebody is looking */
-    atomic_store_explicit(&e->look_at_ns, now + LOOK_NS, memory_order_relaxed);
-    if (e->statistics->reset(e->statistics) == 0) { /* gathers anew */
-        dirty = wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_DIRTY);
-        used = wt_statistic(e->statistics, WT_STAT_CONN_CACHE_BYTES_INUSE);
-        atomic_store_explicit(&e->is_tight, dirty > tight, memory_order_relaxed);
-        if (dirty > tight || used > e->cache_bytes * CACHE_CROWDED / 100)
-            atomic_store_explicit(&e->cold_mono, now, memory_order_relaxed);
-        if (cache_calm_ns(e->cache_bytes, used, dirty) > LOOK_NS)
-            e->look_at_ns = now + cache_calm_ns(e->cache_bytes, used, dirty);
-    }
-    pthread_mutex_unlock(&e->look_mu);
-}
-
-static void make_room(struct wt_engine *e)
-{
-    int64_t now = mono_now();
-
-    if (now >= atomic_load_explicit(&e->look_at_ns, memory_order_relaxed))
-        look_at_cache(e, now);
-    if (atomic_load_explicit(&e->is_tight, memory_order_relaxed) ||
-        wt_is_stalled(e->readers.sessions, &e->stall))
-        wt_await_snapshots(e->readers.sessions, now + SNAPSHOT_WAIT_NS, &e->stall);
-}
-
 static enum status wt_apply(struct engine *base, const struct engine_batch *batch,
                             enum engine_sync sync, struct err *err)
 {
@@ -243,7 +200,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
 
     if (batch->touches[ENGINE_DATA]) {
         atomic_store_explicit(&e->has_written_data, true, memory_order_relaxed);
-        make_room(e);
+        wt_make_room(&e->room, e->readers.sessions);
     }
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
@@ -315,7 +272,7 @@ static void wt_cursor_close(struct engine_cursor *c)
 static bool wt_is_warm(struct engine *base)
 {
     struct wt_engine *e = wt(base);
-    int64_t since = atomic_load_explicit(&e->cold_mono, memory_order_relaxed);
+    int64_t since = atomic_load_explicit(&e->room.cold_mono, memory_order_relaxed);
 
     return mono_now() - since >= ENGINE_COLD_MS * (int64_t)NS_PER_MS &&
            atomic_load_explicit(&e->readers.free, memory_order_relaxed) != 0;
@@ -440,27 +397,27 @@ static void wt_sync_log_mark(struct engine *base)
 static void wt_stats(struct engine *base, struct engine_stats *out)
 {
     struct wt_engine *e = wt(base);
-    WT_CURSOR *c = e->statistics;
+    WT_CURSOR *c = e->room.statistics;
 
     out->syncs = atomic_load_explicit(&e->syncs, memory_order_relaxed);
     out->checkpoints = atomic_load_explicit(&e->checkpoints, memory_order_relaxed);
-    pthread_mutex_lock(&e->look_mu);
+    pthread_mutex_lock(&e->room.mu);
     if (c->reset(c) == 0) { /* gathers anew */
         out->lookaside_inserts = wt_statistic(c, WT_STAT_CONN_CACHE_LOOKASIDE_INSERT);
         out->cache_bytes = wt_statistic(c, WT_STAT_CONN_CACHE_BYTES_INUSE);
         out->log_bytes = wt_statistic(c, WT_STAT_CONN_LOG_BYTES_WRITTEN);
         out->page_bytes = wt_statistic(c, WT_STAT_CONN_BLOCK_BYTE_WRITE);
     }
-    pthread_mutex_unlock(&e->look_mu);
+    pthread_mutex_unlock(&e->room.mu);
 }
 
 static struct cache_use wt_cache_use(struct engine *base)
 {
     struct cache_use use;
 
-    pthread_mutex_lock(&wt(base)->look_mu);
-    use = cache_use_read(wt(base)->statistics);
-    pthread_mutex_unlock(&wt(base)->look_mu);
+    pthread_mutex_lock(&wt(base)->room.mu);
+    use = cache_use_read(wt(base)->room.statistics);
+    pthread_mutex_unlock(&wt(base)->room.mu);
     return use;
 }
 
@@ -479,9 +436,9 @@ static struct engine_file wt_file_size(struct engine *base, enum engine_table t)
     struct wt_engine *e = wt(base);
     struct engine_file file;
 
-    pthread_mutex_lock(&e->look_mu);
-    file = table_size_read(e->statistics->session, wt_table_uris[t]);
-    pthread_mutex_unlock(&e->look_mu);
+    pthread_mutex_lock(&e->room.mu);
+    file = table_size_read(e->room.statistics->session, wt_table_uris[t]);
+    pthread_mutex_unlock(&e->room.mu);
     return file;
 }
 
@@ -545,10 +502,10 @@ static int switch_to_compression(struct wt_engine *e)
 
     pthread_mutex_lock(&e->upkeep_mu);
     ret = e->upkeep->checkpoint(e->upkeep, NULL);
-    pthread_mutex_lock(&e->look_mu); /* wt_file_size opens the file */
+    pthread_mutex_lock(&e->room.mu); /* wt_file_size opens the file */
     if (ret == 0)
         ret = page_compressor_use(e->upkeep, data_file_uri);
-    pthread_mutex_unlock(&e->look_mu);
+    pthread_mutex_unlock(&e->room.mu);
     pthread_mutex_unlock(&e->upkeep_mu);
     return ret;
 }
@@ -598,7 +555,7 @@ static void wt_close(struct engine *base)
     pool_fini(&e->readers);
     pool_fini(&e->writers);
     pthread_mutex_destroy(&e->upkeep_mu);
-    pthread_mutex_destroy(&e->look_mu);
+    pthread_mutex_destroy(&e->room.mu);
     free(e);
 }
 
@@ -670,7 +627,7 @@ static enum status open_reserve(struct wt_engine *e, const struct engine_options
     uint64_t bytes = o->reserve_bytes;
 
     if (bytes == ENGINE_RESERVE_AUTO)
-        bytes = e->cache_bytes / 4 * 3 + 4 * log_file_bytes(o);
+        bytes = e->room.cache_bytes / 4 * 3 + 4 * log_file_bytes(o);
     return reserve_open(o->dir, bytes, &e->base.reserve, err);
 }
 
@@ -706,17 +663,17 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
                                         .mark = e->mark,
                                         .damage = &e->damage,
                                         .keys = e->base.keys,
-                                        .read_mono = &e->cold_mono,
+                                        .read_mono = &e->room.cold_mono,
                                         .on_locked = check_before_recovery,
                                         .arg = &opening};
     char config[832], files[192];
     uint64_t log_file = log_file_bytes(o);
     int ret;
 
-    if (e->cache_bytes < ENGINE_CACHE_MIB_MIN * MIB)
+    if (e->room.cache_bytes < ENGINE_CACHE_MIB_MIN * MIB)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                        "a cache of %" PRIu64 " bytes is below the minimum of %d MiB",
-                       e->cache_bytes, ENGINE_CACHE_MIB_MIN);
+                       e->room.cache_bytes, ENGINE_CACHE_MIB_MIN);
     engine_wt_files_config(&env, files, sizeof files);
     /* With method=none a sync commit writes to the kernel and stops there: what fault_nosync is for. Files of the log are
      * filled with zeros before they are used: a sync then writes data only, not the extents that it has filled. */
@@ -726,8 +683,8 @@ static enum status open_connection(struct wt_engine *e, const struct engine_opti
                    "transaction_sync=(enabled=false,method=%s),mmap=false,"
                    "eviction=(threads_min=1,threads_max=%d),eviction_dirty_target=%d,"
                    "eviction_dirty_trigger=%d,statistics=(fast),%s",
-                   e->cache_bytes, ENGINE_SESSIONS_MAX + WRITERS_MAX + SESSIONS_INTERNAL, log_file,
-                   o->fault_nosync ? "none" : "fsync", EVICTION_THREADS_MAX, DIRTY_TARGET,
+                   e->room.cache_bytes, ENGINE_SESSIONS_MAX + WRITERS_MAX + SESSIONS_INTERNAL,
+                   log_file, o->fault_nosync ? "none" : "fsync", EVICTION_THREADS_MAX, DIRTY_TARGET,
                    DIRTY_TRIGGER, files);
     ASSERT(ret > 0 && (size_t)ret < sizeof config);
     ret = wiredtiger_open(o->dir, &e->events, config, &e->conn);
@@ -745,7 +702,7 @@ static enum status open_statistics(struct wt_engine *e, struct err *err)
     int ret;
 
     TRY(open_session(e, &ws, err));
-    ret = ws->open_cursor(ws, "statistics:", NULL, "statistics=(fast)", &e->statistics);
+    ret = ws->open_cursor(ws, "statistics:", NULL, "statistics=(fast)", &e->room.statistics);
     if (ret != 0)
         st = wt_raise(e, ret, "statistics", err);
 out:
@@ -807,13 +764,13 @@ enum status engine_wt_open(const struct engine_options *opts, struct engine **ou
     e->mark = log_mark_new(opts->dir, opts->log);
     damage_init(&e->damage, opts->dir, opts->node);
     e->log = opts->log;
-    e->cache_bytes = opts->cache_bytes != 0 ? opts->cache_bytes : 64 * MIB;
+    e->room.cache_bytes = opts->cache_bytes != 0 ? opts->cache_bytes : 64 * MIB;
     e->events.handle_error = on_error;
     e->events.handle_message = on_message;
     pool_init(&e->readers, ENGINE_SESSIONS_MAX);
     pool_init(&e->writers, WRITERS_MAX);
     pthread_mutex_init(&e->upkeep_mu, NULL);
-    pthread_mutex_init(&e->look_mu, NULL);
+    pthread_mutex_init(&e->room.mu, NULL);
     TRY(store_directory_lock(opts->dir, &e->dir_fd, err));
     TRY(staged_store_settle(opts->dir, opts->faults, err));
     TRY(open_reserve(e, opts, err));

@@ -1,7 +1,7 @@
 /*
  * engine_wt_cache.h - the marks at which WiredTiger evicts pages, and its statistics.
  *
- * For engine_wt.c only, which serializes the use of a statistics cursor.
+ * For the WiredTiger engine only, which serializes the use of a statistics cursor.
  */
 #ifndef MRD_STORAGE_ENGINE_WT_CACHE_H
 #define MRD_STORAGE_ENGINE_WT_CACHE_H
@@ -15,7 +15,7 @@
  * eviction than on everything else. */
 enum {
     DIRTY_TARGET = 60,  /* dirty: background threads begin to write */
-    DIRTY_TIGHT = 65,   /* dirty: writers let old snapshots end first (make_room) */
+    DIRTY_TIGHT = 65,   /* dirty: writers let old snapshots end first (engine_wt_room.h) */
     DIRTY_TRIGGER = 90, /* dirty: every caller must evict */
     CACHE_TARGET = 80,  /* in use: background threads begin to evict; the library's default */
     CACHE_CROWDED = 90  /* in use: close to 95, from which readers must evict */

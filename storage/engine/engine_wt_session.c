@@ -352,27 +352,3 @@ enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes 
     load(p);
     return ST_OK;
 }
-
-void wt_await_snapshots(const struct wt_session *readers, int64_t deadline_mono_ns,
-                        struct wt_stall *stall)
-{
-    for (size_t i = 0; i < ENGINE_SESSIONS_MAX; i++) {
-        const uint64_t turn = atomic_load(&readers[i].n_turns);
-
-        while (turn % 2 == 1 && atomic_load(&readers[i].n_turns) == turn) {
-            if (mono_now() >= deadline_mono_ns) {
-                atomic_store(&stall->snapshot, turn * ENGINE_SESSIONS_MAX + i);
-                return;
-            }
-            (void)nanosleep(&(struct timespec){.tv_nsec = NS_PER_MS / 10}, NULL); /* it loops */
-        }
-    }
-}
-
-bool wt_is_stalled(const struct wt_session *readers, const struct wt_stall *stall)
-{
-    const uint64_t snapshot = atomic_load_explicit(&stall->snapshot, memory_order_relaxed);
-
-    return snapshot != 0 && atomic_load(&readers[snapshot % ENGINE_SESSIONS_MAX].n_turns) ==
-                                snapshot / ENGINE_SESSIONS_MAX;
-}

@@ -65,17 +65,4 @@ enum status wt_open_twin(struct engine_cursor *c, struct err *err) MRD_CHECKED;
 enum status wt_write(struct engine_cursor *c, enum engine_write how, struct bytes key,
                      struct bytes value, struct err *err) MRD_CHECKED;
 
-/* The last snapshot that has outlasted a writer's wait. Zeroed memory has none. */
-struct wt_stall {
-    _Atomic uint64_t snapshot; /* its turn times ENGINE_SESSIONS_MAX, plus its session's number */
-};
-
-/* Waits until the snapshots that are open in the ENGINE_SESSIONS_MAX `readers` have ended. It gives
- * up at the deadline, because a holder may be waiting for the caller. */
-void wt_await_snapshots(const struct wt_session *readers, int64_t deadline_mono_ns,
-                        struct wt_stall *stall);
-/* Returns whether that snapshot is still open. A checkpoint makes the pages that it holds clean,
- * but a few commits make them all dirty again. So the dirty share says nothing until it ends. */
-bool wt_is_stalled(const struct wt_session *readers, const struct wt_stall *stall);
-
 #endif
