@@ -88,8 +88,8 @@ foreach(floor base timesvc storage txn placement recovery sql)
     file(STRINGS ${source} has_world REGEX "#include .*txn_(world|fixture).h")
     if(has_world)
       target_link_libraries(${target} PRIVATE virtual_time)
-      mrd_link_wrappers(${target} ${source})
     endif()
+    mrd_link_wrappers(${target} ${source})
     add_test(NAME unit.${floor}.${module} COMMAND ${target})
     # A failure is told at once: cmocka would first run the teardown, which may crash on what the case has left open.
     set_tests_properties(unit.${floor}.${module} PROPERTIES TIMEOUT 300 LABELS unit

@@ -200,7 +200,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
 
     if (batch->touches[ENGINE_DATA]) {
         atomic_store_explicit(&e->has_written_data, true, memory_order_relaxed);
-        wt_make_room(&e->room, e->readers.sessions);
+        wt_make_room(&e->room, e->readers.sessions, &e->in_checkpoint);
     }
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));

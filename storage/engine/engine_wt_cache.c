@@ -11,14 +11,19 @@
 int64_t cache_calm_ns(uint64_t size, uint64_t used, uint64_t dirty)
 {
     enum { CALM_MAX_NS = 100 * NS_PER_MS }; /* a look also tells whether the cache is crowded */
+    /* A look gathers all of the library's statistics, so only a small cache gets one sooner. */
+    enum { CALM_MIN_NS = 5 * NS_PER_MS };
     /* The lookaside begins half way from DIRTY_TARGET to DIRTY_TRIGGER. Writers may overshoot
      * DIRTY_TIGHT by half of the distance to that. */
     enum { OVERSHOOT_PERCENT = ((DIRTY_TARGET + DIRTY_TRIGGER) / 2 - DIRTY_TIGHT) / 2 };
-    uint64_t tight = size * DIRTY_TIGHT / 100;
-    uint64_t room = (used < tight ? tight - used : 0) + size * OVERSHOOT_PERCENT / 100;
+    const uint64_t tight = size * DIRTY_TIGHT / 100, overshoot = size * OVERSHOOT_PERCENT / 100;
+    const uint64_t least = overshoot < CALM_MIN_NS ? overshoot : CALM_MIN_NS;
+    uint64_t room = (used < tight ? tight - used : 0) + overshoot;
 
     if (dirty + room > tight)
         room = dirty < tight ? tight - dirty : 0;
+    if (room < least)
+        room = least;
     return room < CALM_MAX_NS ? (int64_t)room : CALM_MAX_NS;
 }
 

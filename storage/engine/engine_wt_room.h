@@ -24,8 +24,9 @@ struct wt_room {
     _Atomic uint64_t stalled;
 };
 
-/* Called before each write to DATA, with the ENGINE_SESSIONS_MAX `readers`. The wait is limited,
- * because the holder of a snapshot may be waiting for the caller. */
-void wt_make_room(struct wt_room *r, const struct wt_session *readers);
+/* Called before each write to DATA, with the ENGINE_SESSIONS_MAX `readers`. The wait for them is
+ * limited, because a reader may be waiting for the caller. */
+void wt_make_room(struct wt_room *r, const struct wt_session *readers,
+                  const atomic_bool *in_checkpoint);
 
 #endif

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdatomic.h>
@@ -20,6 +21,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "storage/engine/engine_wt_cache.h"
 #include "storage/log/plog.h"
 #include "storage/log/seglog.h"
 #include "storage/mvcc/mvcc.h"
@@ -451,6 +453,88 @@ static void stalled_reader_leaves_lookaside_alone(void **state)
     churn_beside(stall_and_scan, *state);
 }
 
+/* A checkpoint that stands still at its first write of a page, as on a slow disk. */
+struct stall {
+    struct engine *e;
+    sem_t has_begun;
+    atomic_bool is_over;
+    struct engine_stats at_end;
+};
+
+static _Thread_local struct stall *pending_stall;
+
+static bool is_data_file(int fd)
+{
+    char link[32], path[256] = {0};
+
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/data.wt") != NULL;
+}
+
+ssize_t __real_pwrite(int fd, const void *data, size_t n, off_t offset);
+
+ssize_t __wrap_pwrite(int fd, const void *data, size_t n, off_t offset)
+{
+    struct stall *s = pending_stall;
+
+    if (s != NULL && is_data_file(fd)) {
+        pending_stall = NULL;
+        sem_post(&s->has_begun);
+        usleep(1500 * 1000);
+        engine_stats(s->e, &s->at_end);
+        atomic_store(&s->is_over, true);
+    }
+    return __real_pwrite(fd, data, n, offset);
+}
+
+static void *stall_and_checkpoint(void *arg)
+{
+    struct stall *s = arg;
+
+    pending_stall = s;
+    if (engine_checkpoint(s->e, NULL) != ST_OK || pending_stall != NULL)
+        abort();
+    return NULL;
+}
+
+/* The keys ascend, so the writer does not meet the page that the checkpoint holds. */
+static void append_row(struct engine *e, uint32_t n)
+{
+    static const uint8_t filler[1000];
+    const uint8_t key[] = {(uint8_t)(n >> 16), (uint8_t)(n >> 8), (uint8_t)n};
+    struct engine_txn *x;
+
+    assert_int_equal(engine_begin(e, &x, NULL), ST_OK);
+    assert_int_equal(engine_put(x, ENGINE_DATA, bytes_of(key, sizeof key),
+                                bytes_of(filler, sizeof filler), NULL),
+                     ST_OK);
+    assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+}
+
+/* All that is written beside it stays dirty. Beyond the mark, the lookaside would be used if the
+ * checkpoint then lost the processor between its last page and the release of its snapshot. */
+static void stalled_checkpoint_holds_writers_back(void **state)
+{
+    enum { LOOKASIDE_MARK = (DIRTY_TARGET + DIRTY_TRIGGER) / 2 };
+    const struct engine_options opts = {.dir = *state, .cache_bytes = 32 << 20};
+    struct stall stall = {0};
+    pthread_t checkpointer;
+    uint32_t n = 0;
+
+    assert_int_equal(engine_wt_open(&opts, &stall.e, NULL), ST_OK);
+    while (n < 3000) /* several pages */
+        append_row(stall.e, n++);
+    sem_init(&stall.has_begun, 0, 0);
+    pthread_create(&checkpointer, NULL, stall_and_checkpoint, &stall);
+    sem_wait(&stall.has_begun);
+    while (!atomic_load(&stall.is_over))
+        append_row(stall.e, n++);
+    pthread_join(checkpointer, NULL);
+    sem_destroy(&stall.has_begun);
+    assert_in_range(stall.at_end.cache_bytes, 1, opts.cache_bytes * LOOKASIDE_MARK / 100);
+    engine_close(stall.e);
+}
+
 /* Beside a checkpoint the writes of a commit are run in another order. */
 static void last_write_of_a_key_counts_beside_checkpoints(void **state)
 {
@@ -615,6 +699,7 @@ int main(int argc, char **argv)
         TEST(last_write_of_a_key_counts_beside_checkpoints),
         TEST(churn_beyond_the_cache_leaves_lookaside_alone),
         TEST(stalled_reader_leaves_lookaside_alone),
+        TEST(stalled_checkpoint_holds_writers_back),
     };
 
     if (argc == 4)
