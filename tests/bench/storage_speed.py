@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Measures the storage layer on clusters of three nodes that it starts on loopback: sustained
-upserts, the memory of a restore, the cost of encryption, and some work against an earlier build.
-Ratios are of the servers' CPU unless they say otherwise. Each run is reported on standard error."""
+upserts, the memory of a restore, the cost of encryption, and some work against PostgreSQL or an
+earlier build. Ratios are of the servers' CPU unless they say otherwise. Each run is reported on
+standard error."""
 import argparse
 import contextlib
 import functools
@@ -18,9 +19,10 @@ sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tools/bench/peers"))
 import workloads
 from compare import Run, large_table_runs, load_large_table, measure, pgbench
-from servers import Meridian, wait_for
+from servers import Meridian, Postgres, SqlSystem, wait_for
 
 KEYS, CLIENTS = 100_000, 32
+TURN_SECONDS = 10
 HISTORY_KEYS, HISTORY_BATCH, HISTORY_RATE = 20_000, 200, 10  # a tenth of the keys each second
 LISTING = "SELECT k, v FROM kv {} WHERE k >= :k ORDER BY k LIMIT 50;"
 READ = "SELECT v FROM kv {} WHERE k = :k;"
@@ -43,7 +45,7 @@ def peak_mib(system: Meridian) -> int:
     return max(int(re.findall(r"VmHWM:\s+(\d+)", text)[0]) for text in texts) // 1024
 
 
-def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
+def compare_in_turns(name: str, runs: dict[SqlSystem, Run], rounds: int) -> None:
     """Prints the median ratio of the first cluster's CPU to the second's."""
     ratios = []
     for turn in range(rounds):
@@ -54,18 +56,44 @@ def compare_in_turns(name: str, runs: dict[Meridian, Run], rounds: int) -> None:
     print(f"{name}: {statistics.median(ratios):.2f}, from {min(ratios):.2f} to {max(ratios):.2f}")
 
 
+def compare_large_table(name: str, pair: tuple[SqlSystem, SqlSystem], rows: int, seconds: int,
+                        rounds: int) -> None:
+    for system in pair:
+        system.sql(*workloads.LARGE_TABLE)
+    compare_in_turns(f"{name}, Load",
+                     {system: functools.partial(load_large_table, system, rows) for system in pair},
+                     1)
+    for system in pair:
+        system.sql("ANALYZE large")
+    runs = {system: large_table_runs(system, rows, seconds) for system in pair}
+    for work in runs[pair[0]]:
+        compare_in_turns(f"{name}, {work}", {system: runs[system][work] for system in pair}, rounds)
+
+
+def upsert_in_turns(aged: Meridian, new: Meridian) -> None:
+    """Each cluster writes for five minutes. Its CPU includes what it does between its turns."""
+    before = {system: system.cpu_seconds() for system in (aged, new)}
+    done = dict.fromkeys(before, 0)
+    for turn in range(300 // TURN_SECONDS):
+        for system in (aged, new) if turn % 2 == 0 else (new, aged):
+            done[system] += on_keys(system, workloads.UPSERT, TURN_SECONDS)()[0]
+        print(f"Turn {turn + 1}: {done[aged]:,} and {done[new]:,} upserts", file=sys.stderr)
+    cpu = {system: (system.cpu_seconds() - before[system]) / done[system] for system in done}
+    print(f"Upserts, last five minutes against a new cluster's first: {done[aged]:,} / "
+          f"{done[new]:,} = {done[aged] / done[new]:.2f}; their CPU: {cpu[aged] / cpu[new]:.2f}")
+
+
 def sustained(args: argparse.Namespace) -> None:
-    """The machine's speed drifts, so the last listing is compared with a second cluster's."""
+    """The machine's speed drifts, so the end of the run takes turns with a new cluster."""
     flags = [f"--cache={args.cache}"] if args.cache else []
     with cluster(args.build, *flags) as system:
         system.sql(*workloads.keys_table(KEYS))
         measure(system, "A listing before them", on_keys(system, script(LISTING.format("")), 5))
-        minutes = [measure(system, f"Minute {n + 1}", on_keys(system, workloads.UPSERT, 60))
-                   for n in range(args.minutes)]
-        first, last = ([statistics.mean(column) for column in zip(*part)]
-                       for part in (minutes[:5], minutes[-5:]))
-        print(f"Upserts a second, last five minutes against the first: {last[0]:,.0f} / "
-              f"{first[0]:,.0f} = {last[0] / first[0]:.2f}; their CPU: {last[1] / first[1]:.2f}")
+        for minute in range(args.minutes - 5):
+            measure(system, f"Minute {minute + 1}", on_keys(system, workloads.UPSERT, 60))
+        with cluster(args.build, *flags) as new:
+            new.sql(*workloads.keys_table(KEYS))
+            upsert_in_turns(system, new)
         with cluster(args.build, *flags) as fresh:
             fresh.sql(*workloads.keys_table(KEYS))
             compare_in_turns("A listing after them against one before",
@@ -110,17 +138,8 @@ def encryption(args: argparse.Namespace) -> None:
             compare_in_turns(f"Encrypted against plain in the cache, {name}",
                              {system: on_keys(system, scripts, 2) for system in pair}, args.rounds)
     with encrypted_and_plain(args.build, "48MB") as pair:
-        for system in pair:
-            system.sql(*workloads.LARGE_TABLE)
-        compare_in_turns("Encrypted against plain beyond the cache, Load",
-                         {system: functools.partial(load_large_table, system, args.rows)
-                          for system in pair}, 1)
-        for system in pair:
-            system.sql("ANALYZE large")
-        runs = {system: large_table_runs(system, args.rows, 2) for system in pair}
-        for name in runs[pair[0]]:
-            compare_in_turns(f"Encrypted against plain beyond the cache, {name}",
-                             {system: runs[system][name] for system in pair}, args.rounds)
+        compare_large_table("Encrypted against plain beyond the cache", pair, args.rows, 2,
+                            args.rounds)
 
 
 @contextlib.contextmanager
@@ -151,6 +170,13 @@ def index(args: argparse.Namespace) -> None:
             system.sql("ANALYZE large")
         compare_in_turns("CREATE INDEX on random keys against the earlier build",
                          {system: functools.partial(create, system) for system in pair}, 1)
+
+
+def large(args: argparse.Namespace) -> None:
+    """pgbench does not route, so the leaders must stay on its node when the table splits."""
+    rows = 5 * args.rows
+    with cluster(args.build, "--cache=256MB", "--balance-after=24h") as own, Postgres() as peer:
+        compare_large_table("A large table against PostgreSQL", (own, peer), rows, 4, args.rounds)
 
 
 def write_history(pair: tuple[Meridian, Meridian], seconds: int) -> None:
@@ -205,7 +231,7 @@ def history(args: argparse.Namespace) -> None:
 
 def main() -> None:
     parts = {part.__name__: part
-             for part in (sustained, restore, encryption, young, index, history)}
+             for part in (sustained, restore, encryption, large, young, index, history)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="build directory")
     parser.add_argument("parts", nargs="+", choices=list(parts))
@@ -214,7 +240,7 @@ def main() -> None:
     parser.add_argument("--minutes", type=int, default=30, help="of sustained upserts")
     parser.add_argument("--back", type=int, default=15, help="minutes of history")
     parser.add_argument("--rows", type=int, default=1_000_000,
-                        help="of large tables; a restore has twice as many")
+                        help="of large tables; restore has twice as many, and large five times")
     parser.add_argument("--rounds", type=int, default=5, help="of each comparison")
     args = parser.parse_args()
     if args.earlier is None and {"young", "index", "history"} & set(args.parts):
