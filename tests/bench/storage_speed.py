@@ -173,9 +173,8 @@ def index(args: argparse.Namespace) -> None:
 
 
 def large(args: argparse.Namespace) -> None:
-    """pgbench does not route, so the leaders must stay on its node when the table splits."""
     rows = 5 * args.rows
-    with cluster(args.build, "--cache=256MB", "--balance-after=24h") as own, Postgres() as peer:
+    with cluster(args.build, "--cache=256MB") as own, Postgres() as peer:
         compare_large_table("A large table against PostgreSQL", (own, peer), rows, 4, args.rounds)
 
 

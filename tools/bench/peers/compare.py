@@ -195,6 +195,7 @@ def compare_one_tablet(meridiand: Path, sizes: Sizes) -> None:
 
 
 def load_large_table(system: SqlSystem, rows: int) -> tuple[int, float]:
+    system.pin_leaders()
     began, port = time.monotonic(), system.leader_port()
     for first in range(0, rows, ROWS_PER_COPY):
         text = workloads.large_rows(range(first, min(rows, first + ROWS_PER_COPY)))
@@ -236,9 +237,7 @@ def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
              "Memory of all servers": "{:,.0f} MiB"}
     head, body = ["Operation"], {name: [name] for name in forms}
     for rows in sizes.large_rows:
-        # pgbench does not route, so the leaders must stay on its node when the table splits.
-        unbalanced = Meridian(meridiand, ("--cache=256MB", "--balance-after=24h"))
-        own = measure_large_table(unbalanced, rows, sizes.large_seconds)
+        own = measure_large_table(Meridian(meridiand), rows, sizes.large_seconds)
         peer = measure_large_table(Postgres(), rows, sizes.large_seconds)
         head += [f"Meridian, {rows:,} rows", "PostgreSQL"]
         for name, form in forms.items():

@@ -140,6 +140,9 @@ class SqlSystem(System):
         return subprocess.run([*command, *(f"--command={text}" for text in statements)], text=True,
                               input=stdin, capture_output=True, check=True).stdout.strip()
 
+    def pin_leaders(self) -> None:
+        """Keeps all leaders on one replica, as a primary is, because pgbench does not route."""
+
     def stop_and_count_bytes(self) -> int:
         """Stops a replica, so that it writes all its data. Logs and reserve do not count."""
         self.processes[0].terminate()
@@ -175,6 +178,9 @@ class Meridian(SqlSystem):
         leaders = self.sql("SELECT leader FROM meridian.tablets WHERE leader > 0",
                            port=self.ports[0]).split()
         return self.ports[int(collections.Counter(leaders).most_common(1)[0][0]) - 1]
+
+    def pin_leaders(self) -> None:
+        self.sql(f"ALTER CLUSTER PREFER NODE {self.ports.index(self.leader_port()) + 1}")
 
 
 class Postgres(SqlSystem):
