@@ -16,7 +16,7 @@
 #include "sql/session/session_text_rules.h"
 #include "txn/jobs/jobs.h"
 
-enum { OPTIONS_MAX = 10 };
+enum { OPTIONS_MAX = 11 };
 
 struct handler {
     const char *tag;
@@ -79,7 +79,7 @@ static const struct handler handlers[] = {
                                    .run = table_restore_statement,
                                    .options = {"replace", "foreign_keys", "cluster", "placement",
                                                "latest", "partial", "allow_transit", "live",
-                                               "dependents", "skip_check"},
+                                               "dependents", "skip", "skip_check"},
                                    .role = ROLES_RESTORE_OWN_DATA_ID,
                                    .columns = table_restore_columns},
 

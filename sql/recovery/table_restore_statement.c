@@ -79,9 +79,10 @@ static enum status check_combination(const struct planning *p, struct err *err)
                            t->new_name.name != NULL ? "a new name" : "option \"replace\"", err);
     if (r->kind != RESTORE_REPLACE)
         return ST_OK;
-    if (t->new_name.name != NULL || r->drop_placement || r->drop_foreign_keys)
+    if (t->new_name.name != NULL || p->skip != NULL || r->drop_placement || r->drop_foreign_keys)
         return conflicting("option \"replace\"",
                            t->new_name.name != NULL ? "a new name"
+                           : p->skip != NULL        ? "option \"skip\""
                            : r->drop_placement      ? "option \"placement\""
                                                     : "option \"foreign_keys\"",
                            err);
@@ -114,6 +115,7 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(backup_stmt_boolean(t, "dependents", &r->dependents, err));
     TRY(backup_stmt_boolean(t, "skip_check", &r->skip_check, err));
     TRY(backup_stmt_text(t, "cluster", &r->cluster_id, err));
+    TRY(backup_stmt_text(t, "skip", &p->skip, err));
     TRY(drop_option(t, "placement", &r->drop_placement, err));
     TRY(drop_option(t, "foreign_keys", &r->drop_foreign_keys, err));
     r->kind = t->verb == BACKUP_STMT_RESTORE_DATABASE ? RESTORE_DATABASE
@@ -136,7 +138,6 @@ static enum status read_options(struct planning *p, struct err *err)
     TRY(check_combination(p, err));
     if (p->limited && p->allow_transit)
         return refuse_transit(err);
-    TRY(backup_stmt_text(t, "skip", &p->skip, err));
     /* A node of release 0.2.0 that took the job over would ignore these. */
     if (p->skip != NULL || r->trial || r->dependents || r->skip_check || t->schemas.n > 0)
         TRY(cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err));

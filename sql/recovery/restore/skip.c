@@ -75,6 +75,12 @@ static size_t add_named_index(const struct restore_check *c, struct restore_spec
     return 0;
 }
 
+/* RESTORE TABLE lists the tables that it wants, so it can skip only their indexes. */
+static bool lists_tables(const struct restore_spec *r)
+{
+    return r->kind != RESTORE_DATABASE && r->n_schemas == 0;
+}
+
 /* Adds all objects of the name that the list begins with, and returns its length; or 0. */
 static size_t add_named(const struct restore_check *c, struct restore_spec *r, const char *list)
 {
@@ -87,7 +93,7 @@ static size_t add_named(const struct restore_check *c, struct restore_spec *r, c
         if ((o->table == NULL && o->view == NULL && o->function == NULL && o->domain == NULL) ||
             !is_restored(c, o))
             continue;
-        len = match(list, check_shown(c, o));
+        len = lists_tables(r) ? 0 : match(list, check_shown(c, o));
         if (len > 0)
             add(then, r, o);
         else if (o->table != NULL)
@@ -251,7 +257,8 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
 
         if (len == 0) {
             (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                          "the restore has no table, view, function or domain %.*s to skip",
+                          "the restore has no %s %.*s to skip",
+                          lists_tables(io) ? "index" : "table, view, function or domain",
                           (int)strcspn(names, ","), names);
             return err_hint(err, "Write its schema and name as SHOW CREATE prints them. An index "
                                  "can be skipped if it has an expression or a condition.");

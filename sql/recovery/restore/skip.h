@@ -1,5 +1,5 @@
 /*
- * skip.h - the objects that RESTORE DATABASE ... WITH (skip) leaves out.
+ * skip.h - the objects that RESTORE ... WITH (skip) leaves out.
  *
  * Thread: any; pure functions over a snapshot.
  */
