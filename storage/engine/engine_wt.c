@@ -41,6 +41,8 @@ enum {
     WRITERS_MAX = 24,      /* the most workers, and the other threads that commit */
     SESSIONS_INTERNAL = 64 /* the library's own, generously */
 };
+/* Replacing a row holds its intent, both versions and its past record in the cache at once. */
+enum { LARGE_BATCH_SHARE = 8 };
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
 #define MIB ((uint64_t)1 << 20)
@@ -204,7 +206,9 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     }
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
-    if (batch->ops.len > 0)
+    if (batch->touches[ENGINE_DATA] && batch->ops.len > e->room.cache_bytes / LARGE_BATCH_SHARE)
+        TRY(wt_session_commit_large(s, batch, syncs, &e->in_checkpoint, err));
+    else if (batch->ops.len > 0)
         TRY(wt_session_commit(s, batch, syncs, &e->in_checkpoint, err));
     if (syncs &&
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */

@@ -232,6 +232,24 @@ enum status wt_session_commit(struct wt_session *s, const struct engine_batch *b
     return st;
 }
 
+enum status wt_session_commit_large(struct wt_session *s, const struct engine_batch *batch,
+                                    bool syncs, const atomic_bool *in_checkpoint, struct err *err)
+{
+    WT_SESSION *ws = s->session;
+    enum status st;
+    int ret;
+
+    /* An empty transaction waits for room, so such batches cannot fill the memory one by one. */
+    TRY(check(s, ws->begin_transaction(ws, NULL), "commit", err));
+    TRY(check(s, ws->rollback_transaction(ws, NULL), "commit", err));
+    TRY(check(s, ws->reconfigure(ws, "ignore_cache_size=true"), "commit", err));
+    st = wt_session_commit(s, batch, syncs, in_checkpoint, err);
+    ret = ws->reconfigure(ws, "ignore_cache_size=false");
+    ASSERT(ret == 0); /* it fails only inside a transaction */
+out:
+    return st;
+}
+
 /* Places c on the first key >= from; on the last one < to. */
 static int place(WT_CURSOR *c, struct bytes key, bool before)
 {
