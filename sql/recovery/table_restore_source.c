@@ -127,12 +127,19 @@ static uint32_t database_at(const struct planning *p, const struct catalog *all,
 
 struct dropped {
     const struct planning *p;
-    struct catalog *all_now;       /* in an ancestor, the state that was restored; a reference */
+    /* The version after the one under test, or the restored state of an ancestor; a reference. */
+    struct catalog *later;
     const struct qual_name *table; /* or NULL */
     const char *schema;            /* if both are NULL, it is the database */
     bool is_hopeless;
-    size_t generation; /* of all_now */
+    size_t generation; /* of later */
 };
+
+static void set_later(struct dropped *d, struct catalog *all)
+{
+    catalog_unref(d->later);
+    d->later = catalog_ref(all);
+}
 
 /* What went with the drop of an ancestor, or after the time that was restored, is not missing from
  * the session's database. Returns false for such states. */
@@ -143,24 +150,16 @@ static bool follow_ancestry(struct dropped *d, const struct ancestry *of, struct
     if (i == of->n || i == d->generation || d->p->request.kind == RESTORE_DATABASE)
         return true;
     if (all->version <= of->until[i]) {
-        catalog_unref(d->all_now);
-        d->all_now = catalog_ref(all);
+        set_later(d, all);
         d->generation = i;
     }
     return false;
 }
 
-static bool has_dropped(void *arg, struct catalog *all)
+/* Does the next change drop what has the name? One that only renames it does not count, or the
+ * restore would lack everything that was written under the new name. */
+static bool is_dropped_next(const struct dropped *d, struct catalog *all, uint32_t id)
 {
-    struct dropped *d = arg;
-    const struct ancestry ancestry = database_ancestry(d->p->now, d->p->s->database);
-    uint32_t id = database_at(d->p, all, all->version);
-
-    if (!follow_ancestry(d, &ancestry, all))
-        return false;
-    d->is_hopeless = id == 0 && d->p->limited && ancestry.n == 1; /* the role's database is newer */
-    if (d->is_hopeless)
-        return true;
     if (id != 0 && d->table != NULL) {
         struct catalog *c = catalog_of_database(all, id);
         const struct object *o = names_find(c, &d->p->path, d->table);
@@ -173,9 +172,24 @@ static bool has_dropped(void *arg, struct catalog *all)
         id = catalog_schema(c, d->schema);
         catalog_unref(c);
         if (id == CATALOG_PUBLIC) /* when it is dropped, it gets a descriptor without a name */
-            return catalog_schema_name(d->all_now, id)[0] == '\0';
+            return catalog_schema_name(d->later, id)[0] == '\0';
     }
-    return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->all_now, id) == NULL;
+    return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->later, id) == NULL;
+}
+
+static bool has_dropped(void *arg, struct catalog *all)
+{
+    struct dropped *d = arg;
+    const struct ancestry ancestry = database_ancestry(d->p->now, d->p->s->database);
+    uint32_t id = database_at(d->p, all, all->version);
+
+    if (!follow_ancestry(d, &ancestry, all))
+        return false;
+    d->is_hopeless = id == 0 && d->p->limited && ancestry.n == 1; /* the role's database is newer */
+    if (d->is_hopeless || is_dropped_next(d, all, id))
+        return true;
+    set_later(d, all);
+    return false;
 }
 
 /* It covers whatever database_at() can return until a database changes. */
@@ -204,7 +218,7 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
     const struct history_search search = {has_dropped, .scope_from = scope_of_drop, .arg = &d};
     enum status st = restore_search_history(p->s->db->opts.space, &p->how, &search, out, err);
 
-    catalog_unref(d.all_now);
+    catalog_unref(d.later);
     if (st != ST_NOTFOUND && !d.is_hopeless)
         return st;
     if (d.schema != NULL)
@@ -216,8 +230,9 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
                       "the retained history has no dropped %s \"%s\"",
                       table != NULL ? "table" : "database",
                       table != NULL ? table->name : planning_database_name(p));
-    return err_hint(err, "To undo TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an "
-                         "earlier drop, restore from a backup.");
+    return err_hint(err, "Use the name that it had when it was dropped. To undo TRUNCATE, DELETE "
+                         "or UPDATE, add AS OF SYSTEM TIME. For an earlier drop, restore from a "
+                         "backup.");
 }
 
 /* Without AS OF, the moment before the drop. One statement reads at one timestamp. */
