@@ -252,7 +252,8 @@ static enum status find_time_of_drop(struct planning *p, struct err *err)
                       "%s \"%s\" and \"%s\" were dropped at different times",
                       t->schemas.n > 0 ? "schemas" : "tables", restore_listed_name(t, 0),
                       restore_listed_name(t, i));
-        return err_hint(err, "Restore them one by one, parents first, or add AS OF SYSTEM TIME.");
+        return err_hint(err, "Restore them one by one, beginning with the last that was dropped, "
+                             "or add AS OF SYSTEM TIME.");
     }
 out:
     return st;
