@@ -198,6 +198,8 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     struct wt_engine *e = wt(base);
     struct wt_session *s;
     bool syncs = sync == ENGINE_SYNC && !FAULT(base->faults, "engine.nosync");
+    bool is_large =
+        batch->touches[ENGINE_DATA] && batch->ops.len > e->room.cache_bytes / LARGE_BATCH_SHARE;
     enum status st;
 
     if (batch->touches[ENGINE_DATA]) {
@@ -206,10 +208,8 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     }
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
-    if (batch->touches[ENGINE_DATA] && batch->ops.len > e->room.cache_bytes / LARGE_BATCH_SHARE)
-        TRY(wt_session_commit_large(s, batch, syncs, &e->in_checkpoint, err));
-    else if (batch->ops.len > 0)
-        TRY(wt_session_commit(s, batch, syncs, &e->in_checkpoint, err));
+    if (batch->ops.len > 0)
+        TRY(wt_session_commit(s, batch, syncs, is_large, &e->in_checkpoint, err));
     if (syncs &&
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */
         int ret = s->session->log_flush(s->session, "sync=on");

@@ -216,24 +216,11 @@ static enum status run_batch(struct wt_session *s, const struct engine_batch *ba
     return st;
 }
 
-enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                              const atomic_bool *in_checkpoint, struct err *err)
-{
-    enum status st = run_batch(s, batch, syncs, in_checkpoint, false, err);
-
-    for (int n = 0; st == ST_RETRY && n < CONFLICT_RETRIES; n++) {
-        /* The other writer is in the middle of a short transaction, perhaps without a CPU. */
-        if (n < CONFLICT_YIELDS)
-            sched_yield();
-        else
-            mono_sleep_until(mono_now() + NS_PER_MS / 4);
-        st = run_batch(s, batch, syncs, in_checkpoint, true, err);
-    }
-    return st;
-}
-
-enum status wt_session_commit_large(struct wt_session *s, const struct engine_batch *batch,
-                                    bool syncs, const atomic_bool *in_checkpoint, struct err *err)
+/* Nothing that a transaction writes can be evicted before it ends, so the library rolls back one
+ * that needs most of the cache, just as after a conflict. Repetitions may therefore exceed it. */
+static enum status run_beyond_cache(struct wt_session *s, const struct engine_batch *batch,
+                                    bool syncs, const atomic_bool *in_checkpoint, bool is_repeated,
+                                    struct err *err)
 {
     WT_SESSION *ws = s->session;
     enum status st;
@@ -243,10 +230,27 @@ enum status wt_session_commit_large(struct wt_session *s, const struct engine_ba
     TRY(check(s, ws->begin_transaction(ws, NULL), "commit", err));
     TRY(check(s, ws->rollback_transaction(ws, NULL), "commit", err));
     TRY(check(s, ws->reconfigure(ws, "ignore_cache_size=true"), "commit", err));
-    st = wt_session_commit(s, batch, syncs, in_checkpoint, err);
+    st = run_batch(s, batch, syncs, in_checkpoint, is_repeated, err);
     ret = ws->reconfigure(ws, "ignore_cache_size=false");
     ASSERT(ret == 0); /* it fails only inside a transaction */
 out:
+    return st;
+}
+
+enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
+                              bool is_large, const atomic_bool *in_checkpoint, struct err *err)
+{
+    enum status st = is_large ? run_beyond_cache(s, batch, syncs, in_checkpoint, false, err)
+                              : run_batch(s, batch, syncs, in_checkpoint, false, err);
+
+    for (int n = 0; st == ST_RETRY && n < CONFLICT_RETRIES; n++) {
+        /* The other writer is in the middle of a short transaction, perhaps without a CPU. */
+        if (n < CONFLICT_YIELDS)
+            sched_yield();
+        else
+            mono_sleep_until(mono_now() + NS_PER_MS / 4);
+        st = run_beyond_cache(s, batch, syncs, in_checkpoint, true, err);
+    }
     return st;
 }
 

@@ -48,14 +48,11 @@ static inline WT_ITEM wt_item(struct bytes b)
 /* Raises the error for a nonzero result of the library. */
 enum status wt_error(struct damage *damage, int ret, const char *what, struct err *err) MRD_CHECKED;
 
-/* Runs the batch as one transaction, and repeats it after conflicts. */
+/* Runs the batch as one transaction, and repeats it after a rollback. A repetition may exceed the
+ * cache, and so may the first attempt at a large batch. */
 enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                              const atomic_bool *in_checkpoint, struct err *err) MRD_CHECKED;
-/* The same, but it may exceed the cache. Nothing that a transaction writes can be evicted before it
- * ends, so one that needs most of the cache would be rolled back again and again. */
-enum status wt_session_commit_large(struct wt_session *s, const struct engine_batch *batch,
-                                    bool syncs, const atomic_bool *in_checkpoint,
-                                    struct err *err) MRD_CHECKED;
+                              bool is_large, const atomic_bool *in_checkpoint,
+                              struct err *err) MRD_CHECKED;
 enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
                                 struct bytes to, struct err *err) MRD_CHECKED;
 
