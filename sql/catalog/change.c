@@ -265,29 +265,84 @@ out:
     return st;
 }
 
+/* Makes the marked version from a known one and the edits between them, or scans it if there are
+ * none to go by. */
+static enum status edit_or_scan(struct txn *t, struct catalog *known,
+                                const struct catalog_writes *edits, const struct catalog_mark *mark,
+                                const struct system_views *views, struct catalog **out,
+                                struct err *err)
+{
+    struct catalog *edited = NULL;
+    enum status st = ST_OK;
+
+    if (edits != NULL)
+        TRY(catalog_edited(known, edits->items, edits->n, mark, &edited, err));
+    if (edited != NULL && !catalog_is_worn(edited))
+        *out = catalog_ref(edited);
+    else
+        TRY(catalog_scan(t, TXN_LOCK_NONE, mark, views, out, err));
+out:
+    catalog_unref(edited);
+    return st;
+}
+
 enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
                          struct catalog **out, struct err *err)
 {
-    struct catalog *edited = NULL;
     struct catalog_writes edits;
     struct catalog_mark mark;
     struct journal j;
     struct arena mem;
     enum status st;
+    bool is_listed;
 
     arena_init(&mem, 0);
     TRY(read_mark(t, TXN_LOCK_NONE, &mem, &mark, err));
     TRY(journal_decode(&mark, &j, err));
-    if (known != NULL && known->version >= j.since && known->version <= mark.version) {
+    is_listed = known != NULL && known->version >= j.since && known->version <= mark.version;
+    if (is_listed)
         TRY(read_edits(t, &j, known->version, &mem, &edits, err));
-        TRY(catalog_edited(known, edits.items, edits.n, &mark, &edited, err));
-    }
-    if (edited != NULL && !catalog_is_worn(edited))
-        *out = catalog_ref(edited);
-    else
-        TRY(catalog_scan(t, TXN_LOCK_NONE, &mark, views, out, err));
+    st = edit_or_scan(t, known, is_listed ? &edits : NULL, &mark, views, out, err);
 out:
-    catalog_unref(edited);
+    arena_fini(&mem);
+    return st;
+}
+
+/* A built-in object such as the schema public gets a row when it is first changed. Edits cannot
+ * take that back, because tables have cached the schema's name. */
+static bool removes_built_in(const struct catalog_writes *edits)
+{
+    for (size_t i = 0; i < edits->n && edits->items[i].id < CATALOG_FIRST_ID; i++) {
+        if (edits->items[i].gone)
+            return true;
+    }
+    return false;
+}
+
+enum status catalog_read_earlier(struct txn *t, struct catalog *later, struct catalog **out,
+                                 struct err *err)
+{
+    struct catalog_writes edits;
+    struct catalog_mark mark;
+    struct journal j;
+    struct arena mem;
+    enum status st;
+    bool is_listed;
+
+    arena_init(&mem, 0);
+    TRY(read_mark(t, TXN_LOCK_NONE, &mem, &mark, err));
+    TRY(journal_of(later, &j, err));
+    /* A cluster restore writes objects without listing them. */
+    is_listed = mark.version >= j.since && mark.version <= later->version &&
+                j.rules == version_row_text_rules(mark.row) &&
+                !cluster_mode_is_loading(j.mode.kind) &&
+                !cluster_mode_is_loading(catalog_mark_mode(&mark).kind);
+    if (is_listed) {
+        TRY(read_edits(t, &j, mark.version, &mem, &edits, err));
+        is_listed = !removes_built_in(&edits);
+    }
+    st = edit_or_scan(t, later, is_listed ? &edits : NULL, &mark, later->views, out, err);
+out:
     arena_fini(&mem);
     return st;
 }

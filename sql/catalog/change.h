@@ -15,6 +15,10 @@
 /* The version that the transaction sees; known (may be NULL) is any other, which spares reading what is the same. A reference is returned. */
 enum status catalog_read(struct txn *t, struct catalog *known, const struct system_views *views,
                          struct catalog **out, struct err *err) MRD_CHECKED;
+/* The same for a transaction in the past. It reads only what was changed between its version and
+ * `later`, a catalog of all databases, if the journal of that lists it. */
+enum status catalog_read_earlier(struct txn *t, struct catalog *later, struct catalog **out,
+                                 struct err *err) MRD_CHECKED;
 
 /* The most recent writes of objects, oldest first. A change is listed whole or not at all. */
 struct catalog_journal {

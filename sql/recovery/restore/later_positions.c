@@ -299,7 +299,7 @@ static enum status note_schema_changes(struct later_positions *p, const struct r
     enum status st = ST_OK;
 
     for (int i = 0; p->n > 0; i++) {
-        TRY(restore_source_history(space, ts, how, &s.at, err));
+        TRY(restore_source_history(space, ts, how, s.next, &s.at, err));
         TRY(note_all(p, &s, err));
         if ((r->same_cluster && !mark_complete(p, s.at) && r->inert) || s.at->all->version <= r->ts)
             break;

@@ -42,10 +42,11 @@ struct restore_source {
 };
 
 /* The history at ts. This call and the cursor fail with 72000 if it is no longer retained; the hint
- * names the oldest time that is. `how` is copied; its cancel flag must outlive the source. */
+ * names the oldest time that is. `how` is copied; its cancel flag must outlive the source. A
+ * `later` catalog of all databases, which may be NULL, saves reading what has not changed. */
 enum status restore_source_history(struct txn_space *space, tstamp ts,
-                                   const struct txn_patience *how, struct restore_source **out,
-                                   struct err *err) MRD_CHECKED;
+                                   const struct txn_patience *how, struct catalog *later,
+                                   struct restore_source **out, struct err *err) MRD_CHECKED;
 
 /* The same, as AS OF SYSTEM TIME reads it (R5): on a standby, the last complete state before ts,
  * and 72000 while the cluster was being restored. */
@@ -61,7 +62,8 @@ static inline bool restore_is_too_old(enum status st, const struct err *err)
 /* Begins a read-only transaction at ts; 0 is the present. */
 enum status restore_begin_at(struct txn_space *space, tstamp ts, const struct txn_patience *how,
                              struct txn **out, struct err *err) MRD_CHECKED;
-/* Replaces *io with the catalog of all databases at ts; 0 is the present. */
+/* Replaces *io with the catalog of all databases at ts; 0 is the present. A step back from
+ * *io reads only what has changed. */
 enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
                                  struct catalog **io, struct err *err) MRD_CHECKED;
 

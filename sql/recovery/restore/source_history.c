@@ -108,9 +108,16 @@ enum status restore_begin_at(struct txn_space *space, tstamp ts, const struct tx
     return txn_begin(space, &o, out, err);
 }
 
+static enum status read_catalog(struct txn *t, struct catalog *later, struct catalog **out,
+                                struct err *err)
+{
+    return later != NULL ? catalog_read_earlier(t, later, out, err)
+                         : catalog_read(t, NULL, &system_views, out, err);
+}
+
 enum status restore_source_history(struct txn_space *space, tstamp ts,
-                                   const struct txn_patience *how, struct restore_source **out,
-                                   struct err *err)
+                                   const struct txn_patience *how, struct catalog *later,
+                                   struct restore_source **out, struct err *err)
 {
     static const struct restore_source_ops ops = {history_seek, history_next, NULL, history_close,
                                                   history_cut};
@@ -122,7 +129,7 @@ enum status restore_source_history(struct txn_space *space, tstamp ts,
     h->how = *how;
     TRY(restore_begin_at(space, ts, how, &h->txn, err));
     txn_in_background(h->txn);
-    TRY(explain(ts, catalog_read(h->txn, NULL, &system_views, &h->source.all, err), err));
+    TRY(explain(ts, read_catalog(h->txn, later, &h->source.all, err), err));
     *out = &h->source;
     return ST_OK;
 out:
@@ -136,7 +143,7 @@ enum status restore_source_consistent(struct txn_space *space, tstamp ts,
 {
     struct restore_source *s = NULL;
     struct cluster_mode mode;
-    enum status st = restore_source_history(space, ts, how, &s, err);
+    enum status st = restore_source_history(space, ts, how, NULL, &s, err);
 
     if (st != ST_OK)
         return st;
@@ -147,7 +154,7 @@ enum status restore_source_consistent(struct txn_space *space, tstamp ts,
     }
     restore_source_close(s);
     if (mode.kind == CLUSTER_MODE_STANDBY)
-        return restore_source_history(space, mode.read_ts, how, out, err);
+        return restore_source_history(space, mode.read_ts, how, NULL, out, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_SNAPSHOT_TOO_OLD,
                   "cannot restore from a time at which the cluster was being restored");
     return err_hint(err, "Choose a time before or after that restore.");
@@ -156,14 +163,15 @@ enum status restore_source_consistent(struct txn_space *space, tstamp ts,
 enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struct txn_patience *how,
                                  struct catalog **io, struct err *err)
 {
+    struct catalog *previous = *io;
     struct txn *t = NULL;
     enum status st;
 
-    catalog_unref(*io);
     *io = NULL;
     TRY(restore_begin_at(space, ts, how, &t, err));
-    TRY(catalog_read(t, NULL, &system_views, io, err));
+    TRY(read_catalog(t, previous, io, err));
 out:
+    catalog_unref(previous);
     txn_free(t);
     return st;
 }
