@@ -47,6 +47,11 @@ void audit_publish_metrics(const struct sql_database *db)
     audit_file_publish(log_audit_file(db->opts.log), db->opts.metrics);
 }
 
+const char *audit_role_of_session(const struct session *s)
+{
+    return s->expiring != NULL ? s->env.user->current : s->who.shown.current;
+}
+
 struct audit_actor audit_actor_of(const struct session *s)
 {
     return (struct audit_actor){.session = s->env.pid,
@@ -54,7 +59,7 @@ struct audit_actor audit_actor_of(const struct session *s)
                                 .user =
                                     s->routines.requester != NULL ? s->routines.requester : s->user,
                                 .session_user = s->who.shown.session,
-                                .role = s->who.shown.current,
+                                .role = audit_role_of_session(s),
                                 .database = s->env.database};
 }
 

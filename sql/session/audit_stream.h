@@ -19,6 +19,8 @@ struct audit_actor {
     int64_t session;
     const char *client, *user, *session_user, *role, *database;
 };
+/* Returns the current role. For row expiry that is the table's owner, whose rules it follows. */
+const char *audit_role_of_session(const struct session *s);
 struct audit_actor audit_actor_of(const struct session *s);
 void audit_put_actor(struct audit_record *r, const struct audit_actor *who);
 

@@ -105,7 +105,7 @@ static void note_relatives(struct audit *a, const struct table *t, unsigned righ
 /* What a foreign key does to children where that is done to parents. */
 static unsigned rights_of_actions(const struct foreign_key *k, unsigned on_parent)
 {
-    unsigned rights = 0;
+    unsigned rights = on_parent & RIGHT_TRUNCATE;
 
     if ((on_parent & RIGHT_DELETE) != 0 && k->on_delete > FK_RESTRICT)
         rights |= k->on_delete == FK_CASCADE ? RIGHT_DELETE : RIGHT_UPDATE;
@@ -175,7 +175,7 @@ static const char *user_of(const struct session *s)
 
 /* How every line begins: who it was. */
 #define WHO_FORMAT  "client=%s user=\"%s\" role=\"%s\" "
-#define WHO_ARGS(s) (s)->client, user_of(s), (s)->who.shown.current
+#define WHO_ARGS(s) (s)->client, user_of(s), audit_role_of_session(s)
 /* How every line ends. */
 #define WHERE_FORMAT " database=\"%s\""
 
@@ -438,6 +438,30 @@ static void say_grant(const struct session *s, const struct stmt *stmt, const st
         say_change(s, stmt, name, role_text(s, r));
 }
 
+static void audit_truncated(const struct session *s, const struct stmt *stmt)
+{
+    const struct object *role = roles_find(s->who.by, NULL, s->db->opts.audit);
+    const struct stmt_subjects subjects = stmt_subjects(stmt);
+    struct arena mem;
+    struct audit a = {.s = s, .catalog = s->who.by, .mem = &mem, .text = " "};
+
+    if (role == NULL)
+        return;
+    arena_init(&mem, 0);
+    a.role = role->id;
+    for (size_t i = 0; i < subjects.n; i++) {
+        const struct object *o = names_find(a.catalog, s->env.path, &subjects.names[i]);
+
+        if (o == NULL)
+            continue;
+        note(&a, o, RIGHT_TRUNCATE & audited_rights(a.catalog, a.role, o->id));
+        note_children(&a, o, RIGHT_TRUNCATE);
+    }
+    if (a.text[1] != '\0')
+        session_audit(s, arena_strndup(&mem, a.text + 1, strlen(a.text) - 2));
+    arena_fini(&mem);
+}
+
 void session_audit_change(const struct session *s, const struct stmt *stmt)
 {
     if (s->db->opts.audit == NULL)
@@ -459,6 +483,10 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
         break;
     case STMT_ROLE:
         say_roles(s, stmt);
+        break;
+    case STMT_TRUNCATE:
+        say_subjects(s, stmt);
+        audit_truncated(s, stmt);
         break;
     default:
         say_subjects(s, stmt);
