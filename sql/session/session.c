@@ -533,6 +533,8 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
         st = s->db->hooks->run_replication(s, text, err);
         goto out;
     }
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_parsing(s, text, err));
     TRY(parse_text(s, bytes_str(text), &list, err));
     begin_text(s, &list);
     TRY(run_all(s, &list, sink, err));

@@ -246,6 +246,7 @@ void session_name_conflict(struct session *s, struct err *err)
 
 void session_shrink(struct session *s)
 {
+    tenancy_leave_thread(&s->tenancy);
     arena_fini(&s->simple.plan_mem);
     arena_fini(&s->text_mem);
     run_pool_shrink(&s->pool);

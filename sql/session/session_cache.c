@@ -82,10 +82,10 @@ static enum status send_message(struct session *s, const struct datum *args, str
     return ST_OK;
 }
 
-bool session_cache_is_message(const struct session *s, const struct prepared *p)
+bool session_cache_is_message(const struct session *s, const char *text)
 {
-    return s->cache != NULL && s->cache->outbox != NULL && p->text != NULL &&
-           strcmp(p->text, CACHE_SEND_STATEMENT) == 0;
+    return s->cache != NULL && s->cache->outbox != NULL && text != NULL &&
+           strcmp(text, CACHE_SEND_STATEMENT) == 0;
 }
 
 /* Leases. */

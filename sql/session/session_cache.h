@@ -17,7 +17,7 @@ enum status session_cache_call(void *session, const struct func_cache_call *call
                                struct datum *out, struct err *err) MRD_CHECKED;
 
 /* Returns whether the statement only passes a message of the session's cache to the leaders. */
-bool session_cache_is_message(const struct session *s, const struct prepared *p);
+bool session_cache_is_message(const struct session *s, const char *text);
 
 /* Sets p->cache_lease_ns of a new plan. */
 void session_cache_planned(struct session *s, struct prepared *p, const struct bind_inputs *inputs);

@@ -49,6 +49,8 @@ enum status session_prepare(struct session *s, const char *name, const char *tex
     if (name[0] == 0)
         (void)session_drop_prepared(s, name,
                                     NULL); /* also if the new text is none; mostly there is none */
+    if (tenancy_may_be_limited(&s->tenancy))
+        TRY(session_check_parsing(s, text, err));
     TRY(prepared_new(s, name, text, param_types, n_params, &p, err));
     if ((st = session_check_early_time(s, err)) != ST_OK) {
         prepared_unref(p);
@@ -380,7 +382,7 @@ static enum status execute(struct session *s, struct portal *p, uint64_t max_row
         return ST_OK;
     }
     /* Writers of any role wait for the messages of a cache (RL4). */
-    if (tenancy_may_be_limited(&s->tenancy) && !session_cache_is_message(s, p->prepared))
+    if (tenancy_may_be_limited(&s->tenancy) && !session_cache_is_message(s, p->prepared->text))
         TRY(session_check_quotas(s, p->prepared->stmt, err));
     if (s->db->statements != NULL)
         metric_add(s->db->statements, 1);

@@ -87,7 +87,7 @@ static enum objective_coverage coverage_of(struct session *s)
 {
     const struct stmt *stmt = s->stats.stmt;
 
-    if (s->running != NULL && session_cache_is_message(s, s->running->prepared))
+    if (s->running != NULL && session_cache_is_message(s, s->running->prepared->text))
         return COVERS_NOTHING;
     if (s->stats.is_resumed) /* the first part of its rows has counted */
         return COVERS_FAULTS;

@@ -8,15 +8,19 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
+#include "sql/parse/parse.h"
 #include "sql/services/quota/relation_size.h"
+#include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_statements.h"
 #include "txn/admin/space_admission.h"
 
 enum {
-    NAP_MS = 50,     /* between two checks for cancellation */
-    REFUSAL_MS = 100 /* before a refusal, so that a client that retries at once costs little */
+    NAP_MS = 50,      /* between two checks for cancellation */
+    REFUSAL_MS = 100, /* before a refusal, so that a client that retries at once costs little */
+    UNPAID_TEXTS_MAX = 4,
+    CONTROL_TEXT_MAX = 1024 /* a longer text does not count as transaction control */
 };
 
 /* The pause varies by half of its length. Otherwise refused clients would all return at the same
@@ -76,8 +80,18 @@ enum status session_check_building(struct session *s, const struct stmt *stmt, s
                : ST_OK;
 }
 
-/* Transaction control is free, so that a tenant can always release its locks. For the same reason
- * a transaction that holds locks is not delayed between statements; its next one pays for it. */
+/* A transaction that holds locks is not delayed between statements; its next one pays for it. */
+static void wait_for_share(struct session *s, bool is_refused)
+{
+    if (s->txn != NULL && txn_holds_locks(s->txn))
+        return;
+    if (is_refused)
+        wait_until(s, end_of_refusal_pause());
+    else if (s->tenancy.resume_mono != 0)
+        wait_until(s, s->tenancy.resume_mono);
+}
+
+/* Transaction control is never refused, so that a tenant can always release its locks. */
 enum status session_check_quotas(struct session *s, const struct stmt *stmt, struct err *err)
 {
     enum status st;
@@ -85,13 +99,48 @@ enum status session_check_quotas(struct session *s, const struct stmt *stmt, str
     if (stmt->kind == STMT_TXN)
         return ST_OK;
     st = tenancy_admit(&s->tenancy, err);
-    if (s->txn != NULL && txn_holds_locks(s->txn))
-        return st;
-    if (st != ST_OK)
-        wait_until(s, end_of_refusal_pause());
-    else if (s->tenancy.resume_mono != 0)
-        wait_until(s, s->tenancy.resume_mono);
-    return st == ST_OK ? limit_time(&s->env, err) : st;
+    wait_for_share(s, st != ST_OK);
+    TRY(st);
+    TRY(limit_time(&s->env, err));
+    s->tenancy.n_unpaid_texts = 0;
+out:
+    return st;
+}
+
+static bool is_transaction_control(const char *text)
+{
+    const struct bytes bytes = bytes_str(text);
+    struct stmt_list list;
+    struct arena mem;
+    bool is;
+
+    arena_init(&mem, 0);
+    is = bytes.len <= CONTROL_TEXT_MAX && sql_parse(bytes, &mem, &list, NULL) == ST_OK;
+    for (size_t i = 0; is && i < list.n; i++)
+        is = list.items[i]->kind == STMT_TXN;
+    arena_fini(&mem);
+    return is;
+}
+
+/* Usually the statement pays for its text, so that SHOW STATEMENTS shows the wait. But a client may
+ * send only texts that never run: ones that fail, that it only prepares, or that are refused. */
+enum status session_check_parsing(struct session *s, const char *text, struct err *err)
+{
+    bool is_far_behind;
+
+    tenancy_charge_cpu(&s->tenancy);
+    if (s->tenancy.n_unpaid_texts < UNPAID_TEXTS_MAX) {
+        s->tenancy.n_unpaid_texts++;
+        return ST_OK;
+    }
+    if (s->tenancy.resume_mono <= mono_now() || session_cache_is_message(s, text))
+        return ST_OK;
+    is_far_behind = tenancy_is_far_behind(&s->tenancy);
+    session_start_clock(s);
+    wait_for_share(s, is_far_behind);
+    if (is_transaction_control(text))
+        return ST_OK;
+    return is_far_behind ? tenancy_refuse_cpu(&s->tenancy, err) : limit_time(&s->env, err);
 }
 
 struct storage_check {

@@ -13,7 +13,9 @@ struct session;
 enum status session_check_building(struct session *s, const struct stmt *stmt,
                                    struct err *err) MRD_CHECKED;
 
-/* Call these three only if tenancy_may_be_limited(). */
+/* Call these four only if tenancy_may_be_limited(). */
+/* Waits for the tenant's share of CPU before a client's text is parsed. Returns 53400 above it. */
+enum status session_check_parsing(struct session *s, const char *text, struct err *err) MRD_CHECKED;
 /* Waits for the tenant's share of CPU before a statement. Returns 53400 above a quota. */
 enum status session_check_quotas(struct session *s, const struct stmt *stmt,
                                  struct err *err) MRD_CHECKED;

@@ -237,8 +237,7 @@ void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database)
 void tenancy_close(struct tenancy *t)
 {
     tenancy_end_loads(t);
-    if (t->cpu_ns != 0)
-        tenancy_charge_cpu(t); /* for its last statement */
+    tenancy_leave_thread(t);
     for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
         pthread_mutex_lock(&t->quotas->mu); /* load_locked() reads the count under this lock */
         pthread_mutex_lock(&t->tenants[i]->mu);
@@ -293,12 +292,24 @@ enum status tenancy_admit(struct tenancy *t, struct err *err)
         if (t->tenants[i]->limits[QUOTA_STATEMENTS] != QUOTA_UNLIMITED)
             TRY(count_statement(t->quotas, t->tenants[i], err));
     tenancy_charge_cpu(t);
-    if (t->resume_mono != 0 && t->resume_mono - mono_now() > CPU_WAIT_MAX_S * (int64_t)NS_PER_S) {
-        pthread_mutex_lock(&t->throttled_by->mu);
-        st = tenant_refuse_locked(t->quotas, t->throttled_by, QUOTA_CPU, err);
-        pthread_mutex_unlock(&t->throttled_by->mu);
-    }
+    if (tenancy_is_far_behind(t))
+        st = tenancy_refuse_cpu(t, err);
 out:
+    return st;
+}
+
+bool tenancy_is_far_behind(const struct tenancy *t)
+{
+    return t->resume_mono != 0 && t->resume_mono - mono_now() > CPU_WAIT_MAX_S * (int64_t)NS_PER_S;
+}
+
+enum status tenancy_refuse_cpu(struct tenancy *t, struct err *err)
+{
+    enum status st;
+
+    pthread_mutex_lock(&t->throttled_by->mu);
+    st = tenant_refuse_locked(t->quotas, t->throttled_by, QUOTA_CPU, err);
+    pthread_mutex_unlock(&t->throttled_by->mu);
     return st;
 }
 
@@ -333,6 +344,13 @@ void tenancy_charge_cpu(struct tenancy *t)
     now = mono_now();
     for (size_t i = 0; i < 2; i++)
         charge(t, t->tenants[i], before != 0 && t->cpu_ns > before ? t->cpu_ns - before : 0, now);
+}
+
+void tenancy_leave_thread(struct tenancy *t)
+{
+    if (t->cpu_ns != 0)
+        tenancy_charge_cpu(t);
+    t->cpu_ns = 0;
 }
 
 static enum status check_storage(struct quotas *q, struct tenant *t, struct err *err)

@@ -48,7 +48,8 @@ struct tenancy {
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
     int64_t resume_mono;           /* the CPU that it has used is paid for at this time */
     struct tenant *throttled_by;
-    int64_t temp_bytes; /* its part of tenant.temp_bytes */
+    unsigned n_unpaid_texts; /* parsed since a statement last waited for resume_mono */
+    int64_t temp_bytes;      /* its part of tenant.temp_bytes */
     struct {
         ARRAY_OF(struct load_charge)
     } loads;                 /* its parts of tenant.load_bytes */
@@ -74,6 +75,11 @@ bool tenancy_limits_work(const struct tenancy *t); /* its CPU, or its rate of st
 enum status tenancy_admit(struct tenancy *t, struct err *err) MRD_CHECKED;
 /* Charges the CPU time that the thread has used since the last call, and sets resume_mono. */
 void tenancy_charge_cpu(struct tenancy *t);
+/* Charges the rest of this thread's time. The session may go on with another thread. */
+void tenancy_leave_thread(struct tenancy *t);
+/* Is resume_mono too far ahead to wait for? Then tenancy_refuse_cpu() returns the 53400. */
+bool tenancy_is_far_behind(const struct tenancy *t);
+enum status tenancy_refuse_cpu(struct tenancy *t, struct err *err) MRD_CHECKED;
 /* Returns 53400 if the session's database, or the role `owner`, is above its storage quota. */
 enum status tenancy_check_storage(struct tenancy *t, uint32_t owner, struct err *err) MRD_CHECKED;
 /* Sets the size of the session's spilled temporary tables, which must be 0 at tenancy_close().
