@@ -120,19 +120,6 @@ static bool may_execute(void *arg, uint32_t role, const struct object *function)
                 : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
 }
 
-static void omit_skipped_indexes(const struct staged *g)
-{
-    const struct catalog *named = g->run->named;
-
-    for (size_t i = 0; i < named->n_objects; i++) {
-        const struct table *t = named->objects[i].table;
-
-        for (size_t k = 0; t != NULL && k < t->n_indexes; k++)
-            g->omitted_indexes[i] |=
-                (uint64_t)restore_skips_index(&g->run->request, t, &t->indexes[k]) << k;
-    }
-}
-
 enum status script_print(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -159,7 +146,8 @@ enum status script_print(struct staged *g, struct err *err)
     o.arg = g;
     run->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *run->omitted);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
-    omit_skipped_indexes(g);
+    for (size_t i = 0; i < run->named->n_objects; i++)
+        g->omitted_indexes[i] = restore_skipped_indexes(r, run->named->objects[i].table);
     objects = restore_named_objects(run, &n);
     session_enter_catalog(run->session, run->named, &saved);
     if (r->kind == RESTORE_DATABASE)

@@ -230,9 +230,9 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
                       "the retained history has no dropped %s \"%s\"",
                       table != NULL ? "table" : "database",
                       table != NULL ? table->name : planning_database_name(p));
-    return err_hint(err, "Use the name that it had when it was dropped. To undo TRUNCATE, DELETE "
-                         "or UPDATE, add AS OF SYSTEM TIME. For an earlier drop, restore from a "
-                         "backup.");
+    return err_hint(err, "Use the name that it had before the transaction that dropped it. To undo "
+                         "TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an earlier drop, "
+                         "restore from a backup.");
 }
 
 /* Without AS OF, the moment before the drop. One statement reads at one timestamp. */
@@ -533,6 +533,24 @@ static enum status check_same_tenant(const struct planning *p, struct err *err)
                          "its tables all the same, first give today's database to a superuser.");
 }
 
+/* The intervals in the error are those of one cluster. */
+static enum status mention_former_cluster(struct planning *p, enum status st, struct err *err)
+{
+    char time[BACKUP_TIME_TEXT];
+    struct restore_status own;
+    struct err why;
+
+    if (st != ST_REJECT || strcmp(err->sqlstate, SQLSTATE_INVALID_PARAMETER_VALUE) != 0 ||
+        p->s->db->restore == NULL ||
+        cluster_restore_status(p->s->db->restore, &p->how, &p->mem, &own, &why) != ST_OK ||
+        own.source[0] == '\0')
+        return st;
+    return err_hint(err,
+                    "The backups of cluster %s are used too, up to %s. For a later time, a "
+                    "superuser can name that cluster with the option \"cluster\".",
+                    own.source, backup_time_text(own.restored_to, time));
+}
+
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
@@ -547,8 +565,12 @@ enum status planning_open_source(struct planning *p, struct err *err)
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
         TRY(find_former_cluster(p, &former, err));
         warn_of_abandoned_branch(p, former.source);
+    } else if (r->ts == BACKUP_NEWEST) {
+        TRY(open_newest_backups(p, err));
+    } else if (r->cluster_id != NULL) {
+        TRY(open_any_backups(p, err));
     } else {
-        TRY(r->ts == BACKUP_NEWEST ? open_newest_backups(p, err) : open_any_backups(p, err));
+        TRY(mention_former_cluster(p, open_any_backups(p, err), err));
     }
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all, r->ts);

@@ -89,6 +89,9 @@ typedef void (*dump_need_fn)(void *arg, const struct object *needed);
  * parents of its foreign keys. An object may be reported more than once. */
 void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
                     void *arg);
+/* The same without the needs of some indexes, given as one bit for each position. */
+void dump_each_need_but(const struct dump_options *o, const struct object *of,
+                        uint64_t omitted_indexes, dump_need_fn fn, void *arg);
 /* Reports the roles that own the object, or that its privileges or policies name. */
 void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg);
 void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,

@@ -35,6 +35,12 @@ static const struct object *needed_by(const struct catalog *c, const struct obje
 void dump_each_need(const struct dump_options *o, const struct object *of, dump_need_fn fn,
                     void *arg)
 {
+    dump_each_need_but(o, of, 0, fn, arg);
+}
+
+void dump_each_need_but(const struct dump_options *o, const struct object *of,
+                        uint64_t omitted_indexes, dump_need_fn fn, void *arg)
+{
     const struct refs all = refs_of(o->catalog, of);
     const struct trigger_list triggers = triggers_of(o->catalog, of->id);
     const struct row_policies policies = row_policies_of(o->catalog, of->id);
@@ -44,9 +50,10 @@ void dump_each_need(const struct dump_options *o, const struct object *of, dump_
     for (size_t i = 0; i < triggers.n; i++)
         dump_each_need(o, triggers.items[i], fn, arg);
     for (size_t i = 0; i < all.n; i++) {
-        const struct object *needed = needed_by(o->catalog, of, &all.items[i]);
+        const struct ref *r = &all.items[i];
+        const struct object *needed = needed_by(o->catalog, of, r);
 
-        if (needed != NULL)
+        if (needed != NULL && !(r->part == PART_INDEX && (omitted_indexes >> r->at & 1) != 0))
             fn(arg, needed);
     }
 }

@@ -40,6 +40,8 @@ static const char *captured_column(const struct table *was, uint32_t id, const s
 bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
                              const struct ref *ref)
 {
+    if (ref->part == PART_INDEX)
+        return restore_skips_index(r, o->table, &o->table->indexes[ref->at]);
     return r->drop_foreign_keys && o->table != NULL && ref->part == PART_CONSTRAINT &&
            o->table->constraints[ref->at].foreign != NULL;
 }

@@ -27,7 +27,7 @@ struct capture restore_find_capture(const struct restore_spec *r, const struct c
 enum status restore_check_columns(const struct catalog *then, const struct object *was,
                                   const struct catalog *now, const struct object *is,
                                   struct arena *mem, struct err *err) MRD_CHECKED;
-/* Does the reference belong to a foreign key that the request leaves out? */
+/* Does the reference belong to a foreign key or index that the request leaves out? */
 bool restore_drops_reference(const struct restore_spec *r, const struct object *o,
                              const struct ref *ref);
 

@@ -31,6 +31,12 @@ struct qual_name restore_new_name(const struct restore_spec *r, const struct tab
                               .name = r->new_name[0] != '\0' ? r->new_name : t->name};
 }
 
+void restore_each_need(const struct restore_check *c, const struct object *o, dump_need_fn fn,
+                       void *arg)
+{
+    dump_each_need_but(c->then, o, restore_skipped_indexes(c->request, o->table), fn, arg);
+}
+
 const char *check_shown(const struct restore_check *c, const struct object *o)
 {
     return names_show_full(c->then->catalog, o, c->then->mem);
@@ -223,8 +229,6 @@ static void require_object(void *arg, const struct object *needed)
 
     if (s->st != ST_OK || restore_creates(c->request, c->then->catalog, needed))
         return;
-    if (restore_skips(c->request, needed->id)) /* so is the index that needs it */
-        return;
     found = check_counterpart(c, needed);
     if (found != NULL) {
         if (needed->labels != NULL)
@@ -251,7 +255,7 @@ enum status restore_check_needs(const struct restore_check *c, const struct obje
 {
     struct subject s = {c, o, ST_OK, err};
 
-    dump_each_need(c->then, o, require_object, &s);
+    restore_each_need(c, o, require_object, &s);
     return s.st;
 }
 

@@ -64,6 +64,10 @@ enum status restore_check_trust_of_part(const struct restore_check *c, const str
 enum status restore_warn_of_later_dependents(const struct restore_check *c,
                                              struct err *err) MRD_CHECKED;
 
+/* Like dump_each_need(), without the needs of skipped indexes. */
+void restore_each_need(const struct restore_check *c, const struct object *o, dump_need_fn fn,
+                       void *arg);
+
 /* The schema and the name that a restored table gets. `t` is the source's. */
 struct qual_name restore_new_name(const struct restore_spec *r, const struct table *t);
 

@@ -183,7 +183,7 @@ static void require_object(struct applicant *a, const struct object *o)
                           o->table != NULL ? restore_new_name(c->request, o->table).schema
                                            : catalog_schema_name(c->then->catalog, o->schema),
                           RIGHT_CREATE);
-    dump_each_need(c->then, o, require_need, a);
+    restore_each_need(c, o, require_need, a);
     if (o->table != NULL)
         require_parents(a, o->table);
     if (o->function != NULL)

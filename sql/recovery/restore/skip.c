@@ -69,10 +69,13 @@ static size_t add_named_index(const struct restore_check *c, struct restore_spec
 
         if (len == 0)
             continue;
-        add_index(c, r, t, ix);
+        if (!restore_skips_index(r, t, ix))
+            add_index(c, r, t, ix);
         return len;
     }
-    return 0;
+    /* A partition may be restored without its table. */
+    t = partition_parent(c->then->catalog, t);
+    return t != NULL ? add_named_index(c, r, t, list) : 0;
 }
 
 /* RESTORE TABLE lists the tables that it wants, so it can skip only their indexes. */

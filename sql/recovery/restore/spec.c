@@ -149,6 +149,15 @@ bool restore_skips(const struct restore_spec *r, uint32_t id)
     return is_among(id, r->skipped, r->n_skipped);
 }
 
+uint64_t restore_skipped_indexes(const struct restore_spec *r, const struct table *t)
+{
+    uint64_t skipped = 0;
+
+    for (size_t i = 0; t != NULL && i < t->n_indexes; i++)
+        skipped |= (uint64_t)restore_skips_index(r, t, &t->indexes[i]) << i;
+    return skipped;
+}
+
 bool restore_skips_index(const struct restore_spec *r, const struct table *t,
                          const struct index *ix)
 {

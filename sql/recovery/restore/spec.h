@@ -63,6 +63,8 @@ enum status restore_spec_decode(struct bytes in, struct arena *mem, struct resto
                                 struct err *err) MRD_CHECKED;
 
 bool restore_skips(const struct restore_spec *r, uint32_t id);
+/* Returns one bit for each position of a skipped index. `t` may be NULL. */
+uint64_t restore_skipped_indexes(const struct restore_spec *r, const struct table *t);
 bool restore_skips_index(const struct restore_spec *r, const struct table *t,
                          const struct index *ix);
 /* Is the source's table with this id restored, or is it one of `objects`? */

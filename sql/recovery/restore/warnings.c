@@ -609,7 +609,7 @@ void check_warn(const struct restore_check *c)
         const struct object *o = catalog_object_by_id(then, r->tables[i].source);
         struct row_mapping m;
 
-        dump_each_need(c->then, o, warn_of_need, &needs);
+        restore_each_need(c, o, warn_of_need, &needs);
         if (r->kind != RESTORE_REPLACE) {
             warn_of_nested_functions(&needs, o);
             continue;
