@@ -24,7 +24,8 @@ struct memory_guard {
     const struct arena *mem;
     size_t used_before; /* mem->used when the call began */
     unsigned n_pauses;
-    bool pool_refused; /* why the call was abandoned: the node's limit, not the statement's */
+    enum { BY_BUDGET, BY_POOL, BY_ERROR } abandoned;
+    struct err *err; /* the caller's, which may be NULL */
     struct memory_charge scratch;
     struct scratch_block *blocks; /* inline_blocks, or heap */
     size_t n_blocks, cap_blocks;
@@ -99,7 +100,8 @@ enum status memory_guard_run(struct arena *mem, enum status (*fn)(void *arg), vo
     g.mem = mem;
     g.used_before = mem->used;
     g.n_pauses = 0;
-    g.pool_refused = false;
+    g.abandoned = BY_BUDGET;
+    g.err = err;
     g.scratch = (struct memory_charge){0};
     g.blocks = g.inline_blocks;
     g.n_blocks = 0;
@@ -110,7 +112,9 @@ enum status memory_guard_run(struct arena *mem, enum status (*fn)(void *arg), vo
     } else {
         while (g.n_blocks > 0)
             free(g.blocks[--g.n_blocks].ptr);
-        st = g.pool_refused ? memory_pool_refuse(err) : arena_refuse_budget(budget_of(mem), err);
+        st = g.abandoned == BY_ERROR  ? ST_REJECT
+             : g.abandoned == BY_POOL ? memory_pool_refuse(err)
+                                      : arena_refuse_budget(budget_of(mem), err);
     }
     *innermost() = g.outer;
     if (g.scratch.bytes != 0)
@@ -120,11 +124,19 @@ enum status memory_guard_run(struct arena *mem, enum status (*fn)(void *arg), vo
     return st;
 }
 
+void memory_guard_abandon(struct memory_guard *g, const struct err *why)
+{
+    if (g->err != NULL)
+        *g->err = *why;
+    g->abandoned = BY_ERROR;
+    _longjmp(g->abandon, 1);
+}
+
 static void admit_by_pool(struct memory_guard *g, size_t size)
 {
     if (memory_pool_admits(held(g) + g->scratch.bytes, size))
         return;
-    g->pool_refused = true;
+    g->abandoned = BY_POOL;
     _longjmp(g->abandon, 1);
 }
 

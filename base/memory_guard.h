@@ -36,6 +36,11 @@ struct memory_guard;
 enum status memory_guard_run(struct arena *mem, enum status (*fn)(void *arg), void *arg,
                              struct err *err) MRD_CHECKED;
 
+/* The guard that is running and not paused, or NULL. */
+struct memory_guard *memory_guard_active(void);
+/* Abandons its call with this error instead, at a point where the call could also allocate. */
+_Noreturn void memory_guard_abandon(struct memory_guard *g, const struct err *why);
+
 /* Pauses nest, and do nothing outside a guard. */
 void memory_guard_pause(void);
 void memory_guard_resume(void);
@@ -48,8 +53,6 @@ void scratch_free(void *ptr);
 
 /* The rest is for arena.c and bytes.c. */
 
-/* The guard that is running and not paused, or NULL. */
-struct memory_guard *memory_guard_active(void);
 /* Abandons the call unless arena `a` may allocate `size` more bytes. */
 void memory_guard_admit(struct memory_guard *g, const struct arena *a, size_t size);
 /* Abandons the call unless `least` more bytes of scratch memory fit. Returns how many do, up to

@@ -5,6 +5,7 @@
 #include "base/admission.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/memory_guard.h"
 #include "sql/limits_work.h"
 
 _Thread_local uint64_t limit_work_since_look;
@@ -102,4 +103,15 @@ enum status limit_count(const struct func_env *env, uint64_t work, struct err *e
     if (st == ST_OK) /* else the next call says so again: not every caller can pass an error on */
         limit_work_since_look = 0;
     return st;
+}
+
+void limit_count_guarded(const struct func_env *env, uint64_t work)
+{
+    struct memory_guard *guard = memory_guard_active();
+    struct err why;
+
+    if (env == NULL || guard == NULL)
+        limit_note_work(work);
+    else if (limit_count(env, work, &why) != ST_OK)
+        memory_guard_abandon(guard, &why);
 }

@@ -52,6 +52,9 @@ static inline MRD_CHECKED enum status limit_work(const struct func_env *env, uin
 
 /* For work that nobody counts in one place, as that of an expression's parts: the thread does. */
 enum status limit_count(const struct func_env *env, uint64_t work, struct err *err) MRD_CHECKED;
+/* The same for code that returns no status. Under a memory guard, 57014 abandons the guarded call;
+ * elsewhere the executor reports it before its next row. `env` may be NULL. */
+void limit_count_guarded(const struct func_env *env, uint64_t work);
 /* False: nothing can end the statement just now, and limit_count() need not be asked. */
 static inline bool limit_is_near(const struct func_env *env)
 {

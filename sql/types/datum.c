@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/memory_guard.h"
+#include "sql/limits.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
@@ -181,8 +182,15 @@ bool type_by_name(const char *name, enum sql_type *out)
 
 struct bytes datum_output(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
+    enum { LONG_TEXT_BYTES = 1024, WORK_PER_BYTE = 8 };
+    struct bytes text;
+
     ASSERT(!d->null);
-    return type_ops(d->type)->output(d, env, mem);
+    text = type_ops(d->type)->output(d, env, mem);
+    /* An array of large numbers takes seconds to print. */
+    if (text.len >= LONG_TEXT_BYTES)
+        limit_count_guarded(env, WORK_PER_BYTE * text.len);
+    return text;
 }
 
 struct bytes datum_text(const struct datum *d, struct arena *mem)
