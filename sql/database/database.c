@@ -60,7 +60,7 @@ enum status sql_database_open(const struct sql_database_options *opts, struct sq
     db->objectives = objectives_new(db->cache, opts->peers);
     db->throttle = conflict_throttle_new(opts->metrics);
     db->cpu_load = cpu_load_new(NULL);
-    db->watches = watch_hub_new(opts->space, db->cache, opts->metrics, opts->memory);
+    db->watches = watch_hub_new(opts->space, db->cache, db->quotas, opts->metrics, opts->memory);
     db->job_env = (struct ddl_env){.space = opts->space,
                                    .cache = db->cache,
                                    .jobs = opts->jobs,

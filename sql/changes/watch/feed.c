@@ -10,6 +10,7 @@
 
 enum {
     STEP_EVENTS = 512,
+    STEP_MS = 10,
     FULL_OUTBOX_POLL_MS = 10,
     RETRY_MS = 200,
 };
@@ -27,6 +28,7 @@ struct feed *feed_new(struct watch_hub *h, uint32_t root, struct subscriber *own
 
 void feed_close(struct feed *f)
 {
+    feed_end_conversion(f);
     for (size_t i = 0; i < f->members.n; i++) {
         struct watcher *w = f->members.items[i];
 
@@ -135,17 +137,20 @@ static enum status read_event(struct feed *f, struct err *err)
             .op = STREAM_INSERT, .ts = c.at.ts, .key = c.at.key, .new_value = c.new_value};
     }
     f->held.number = ++f->hub->n_events;
+    f->held.is_large = f->read_bytes > 0;
 out:
     return st;
 }
 
 static enum status continue_round(struct feed *f, int64_t *out_pause_ns, struct err *err)
 {
+    const int64_t end_mono = mono_now() + STEP_MS * (int64_t)NS_PER_MS;
     enum status st = ST_OK;
 
     *out_pause_ns = change_clock_until(f->hub->space, f->through);
     if (*out_pause_ns > 0)
         return ST_OK;
+    meter_start(f->hub);
     for (int i = 0; i < STEP_EVENTS; i++) {
         if (f->held.number == 0 && (st = read_event(f, err)) != ST_OK)
             break;
@@ -156,6 +161,8 @@ static enum status continue_round(struct feed *f, int64_t *out_pause_ns, struct 
             return ST_OK;
         }
         f->held.number = 0;
+        if (f->held.is_large || mono_now() > end_mono) /* WA11: other feeds get their turn */
+            break;
     }
     if (st != ST_NOTFOUND)
         return st;
@@ -201,10 +208,15 @@ int64_t feed_step(struct feed *f, tstamp want)
         return FULL_OUTBOX_POLL_MS * (int64_t)NS_PER_MS;
     err_clear(&err);
     pause_ns = 0;
+    if (f->owner != NULL) { /* it also pays for reading */
+        meter_start(f->hub);
+        meter_count(f->hub, f->owner);
+    }
     if (f->through == 0)
         st = begin_round(f, want, &pause_ns, &err);
     if (st == ST_OK && f->through != 0)
         st = continue_round(f, &pause_ns, &err);
+    meter_stop(f->hub, f->held.is_large && f->held.number == 0);
     if (st != ST_OK) {
         recover(f, &err);
         return 0;

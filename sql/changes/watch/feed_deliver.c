@@ -1,9 +1,6 @@
 /* Turns the events of a feed into messages in its watchers' outboxes. */
 #include "base/check.h"
-#include "base/memory_guard.h"
 #include "base/text.h"
-#include "sql/catalog/names.h"
-#include "sql/changes/stream/stream_json.h"
 #include "sql/changes/stream/stream_token.h"
 #include "sql/changes/watch/notify_log.h"
 #include "sql/changes/watch/watch_int.h"
@@ -139,77 +136,43 @@ void subscriber_post_resolved(struct subscriber *s)
 /* Events. */
 
 struct encoding {
-    struct watch_hub *hub;
-    const struct stream_event *event;
-    bool is_done;
-    enum status st;
-    struct bytes json; /* in hub.event_mem */
-    struct err err;
+    bool is_tried, is_done;
+    struct change_text text;
 };
 
-static void put_member(struct buf *text, const char *before, const struct datum *jsonb)
+/* Returns false if the change is still being converted. */
+static bool give_change(struct feed *f, struct watcher *w, struct encoding *x)
 {
-    struct bytes value = jsonb->null ? bytes_str("null") : jsonb->s;
-
-    buf_put_str(text, before);
-    buf_put(text, value.ptr, value.len);
-}
-
-static enum status encode_change(void *arg)
-{
-    struct encoding *x = arg;
-    const struct stream_event *e = x->event;
-    struct arena *mem = &x->hub->event_mem;
-    const char *table =
-        names_show_full(e->catalog, catalog_object_by_id(e->catalog, e->table->id), mem);
-    struct stream_json json;
-    struct buf text = {0};
-    enum status st;
-
-    TRY(stream_event_json(e, &x->hub->env, mem, &json, &x->err));
-    buf_put_str(&text, "{\"op\":\"");
-    buf_put_str(&text, stream_op_name(e->op));
-    buf_put_str(&text, "\",\"table_name\":");
-    json_put_string(&text, bytes_str(table));
-    put_member(&text, ",\"key\":", &json.key);
-    put_member(&text, ",\"old\":", &json.old);
-    put_member(&text, ",\"new\":", &json.new);
-    buf_put_u8(&text, '}');
-    x->json = arena_copy(mem, buf_bytes(&text));
-out:
-    buf_fini(&text);
-    return st;
-}
-
-static void give_change(struct feed *f, struct watcher *w, struct encoding *x)
-{
+    const struct stream_event *e = &f->held.change;
     size_t before = w->batch.len;
     struct err why;
     bool may_read;
 
     /* WA5: an interleaved child needs a privilege of its own. */
-    if (watcher_may_read(w, x->event, &may_read, &why) != ST_OK ||
-        (may_read && watcher_check_history(w, x->event, &why) != ST_OK)) {
+    if (watcher_may_read(w, e, &may_read, &why) != ST_OK ||
+        (may_read && watcher_check_history(w, e, &why) != ST_OK)) {
         watcher_fail(w, &why);
-        return;
+        return true;
     }
     if (!may_read)
-        return;
+        return true;
+    x->is_tried = true;
+    x->is_done = x->is_done || feed_convert(f, &w->subscriber->o.payer, &x->text);
     if (!x->is_done)
-        x->st = memory_guard_run(&f->hub->event_mem, encode_change, x, &x->err);
-    x->is_done = true;
-    if (x->st != ST_OK) {
-        watcher_fail(w, &x->err);
-        return;
+        return false;
+    if (x->text.st != ST_OK) {
+        watcher_fail(w, &x->text.err);
+        return true;
     }
-    watcher_audit(w, x->event);
+    watcher_audit(w, e);
     if (before > 0)
         buf_put_u8(&w->batch, ',');
-    buf_put(&w->batch, x->json.ptr, x->json.len);
+    buf_put(&w->batch, x->text.json.ptr, x->text.json.len);
     f->batched_bytes += w->batch.len - before;
     metric_add(f->hub->m_changes, 1);
     for (size_t i = 0, n = f->batched_bytes < BATCHED_BYTES_MAX ? 0 : f->touched.n; i < n; i++)
         post_batch(f->touched.items[i], false);
+    return true;
 }
 
 static void give_notification(struct watcher *w, const struct stream_event *e)
@@ -249,11 +212,18 @@ static bool count_event(struct feed *f, struct watcher *w)
     return true;
 }
 
+static void uncount_event(struct watcher *w)
+{
+    w->last_event = 0;
+    w->n_seen--;
+    w->n_queued--;
+}
+
 bool feed_deliver(struct feed *f)
 {
     struct watch_hub *h = f->hub;
     const struct stream_event *e = &f->held.change;
-    struct encoding x = {.hub = h, .event = e};
+    struct encoding x = {0};
     const size_t need = OUTBOX_COPIES * f->read_bytes;
     bool is_complete = true;
 
@@ -265,15 +235,19 @@ bool feed_deliver(struct feed *f)
 
         if (w->last_event == f->held.number)
             continue;
-        if (!is_slow && feed_has_room(f, need)) { /* WA10 */
+        /* WA10, WA12 */
+        if (!is_slow && feed_has_room(f, need) && !subscriber_is_over_quota(w->subscriber)) {
+            meter_count(h, w->subscriber);
             if (!count_event(f, w))
                 continue;
-            if (need > 0)
-                f->wanted_bytes = 0;
             if (f->root == NOTIFICATIONS_ROOT)
                 give_notification(w, e);
             else
-                give_change(f, w, &x);
+                is_complete = give_change(f, w, &x);
+            if (!is_complete)
+                uncount_event(w);
+            else if (need > 0)
+                f->wanted_bytes = 0;
         } else if (f->owner == NULL) { /* WA3 */
             struct feed *own = hub_catch_up_feed(h, w->subscriber, f->root);
 
@@ -287,7 +261,9 @@ bool feed_deliver(struct feed *f)
             is_complete = false;
         }
     }
-    if (x.is_done)
+    if (x.is_tried)
         arena_trim(&h->event_mem);
+    if (x.is_done || !x.is_tried)
+        feed_end_conversion(f);
     return is_complete;
 }

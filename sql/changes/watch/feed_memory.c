@@ -52,10 +52,11 @@ bool feed_reserve(struct feed *f)
 
     if (f->owner == NULL)
         return true;
-    if (!outbox_is_full(f->owner->o.outbox) && feed_has_room(f, f->wanted_bytes)) {
+    if (!subscriber_is_held(f->owner) && feed_has_room(f, f->wanted_bytes)) {
         feed_charge(f, f->wanted_bytes > f->read_bytes ? f->wanted_bytes : f->read_bytes);
         return true;
     }
+    feed_end_conversion(f); /* other feeds may need the thread */
     if (pool != NULL && f->read_bytes > 0 &&
         used_by_others(f) + (int64_t)f->read_bytes > quarter(pool))
         feed_close(f);

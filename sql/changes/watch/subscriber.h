@@ -12,6 +12,7 @@
 #include "sql/changes/stream/outbox.h"
 #include "sql/changes/watch/watch_hub.h"
 #include "sql/changes/watch/watch_target.h"
+#include "sql/services/quota/quotas.h"
 
 #define WATCH_RESOLVED_CHANNEL "meridian.resolved"
 
@@ -23,6 +24,7 @@ struct subscriber_options {
     struct outbox *outbox; /* the subscriber takes a reference of its own */
     struct cluster_id cluster;
     uint32_t pid, database;
+    struct payer payer;
 };
 
 struct subscriber *subscriber_open(struct watch_hub *h, const struct subscriber_options *o);

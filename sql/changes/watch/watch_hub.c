@@ -39,13 +39,15 @@ static void make_metrics(struct watch_hub *h, struct metrics *m)
 }
 
 struct watch_hub *watch_hub_new(struct txn_space *space, struct catalog_cache *cache,
-                                struct metrics *metrics, struct memory_pool *memory)
+                                const struct quotas *quotas, struct metrics *metrics,
+                                struct memory_pool *memory)
 {
     struct watch_hub *h = xcalloc(1, sizeof *h);
     pthread_condattr_t monotonic;
 
     h->space = space;
     h->cache = cache;
+    h->quotas = quotas;
     h->memory = memory;
     h->waiter = change_waiter_new();
     if (metrics == NULL)
@@ -117,7 +119,7 @@ static void promote(struct watch_hub *h, struct feed *f)
     struct feed *shared;
 
     if (f->owner == NULL || f->reader == NULL || f->through != 0 || f->members.n == 0 ||
-        outbox_is_full(f->owner->o.outbox))
+        subscriber_is_held(f->owner))
         return;
     shared = shared_feed_at(h, f->root, f->resolved);
     while (shared != NULL && f->members.n > 0) {
@@ -312,7 +314,7 @@ static void finish_syncs(struct watch_hub *h)
         const struct command *c = &h->syncs.items[i];
 
         if (c->watcher->feed != NULL && watcher_position(c->watcher) < c->ts &&
-            !outbox_is_full(c->subscriber->o.outbox))
+            !subscriber_is_held(c->subscriber))
             continue;
         pthread_mutex_lock(&h->mu);
         if (c->ts > c->subscriber->synced)
@@ -358,6 +360,8 @@ static const char *state_of(const struct feed *f)
         return "following";
     if (outbox_is_full(f->owner->o.outbox))
         return "waiting for client";
+    if (f->owner->resume_mono > mono_now())
+        return "waiting for quota";
     return feed_has_room(f, f->wanted_bytes) ? "catching up" : "waiting for memory";
 }
 
@@ -518,6 +522,7 @@ void watch_hub_free(struct watch_hub *h)
     ARRAY_FINI(&h->feeds);
     ARRAY_FINI(&h->syncs);
     ARRAY_FINI(&h->matches);
+    ARRAY_FINI(&h->meter.served);
     ARRAY_FINI(&h->report);
     catalog_unref(h->current);
     arena_fini(&h->event_mem);

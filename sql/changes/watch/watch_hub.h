@@ -12,11 +12,13 @@
 #include "sql/func/func_stream.h"
 
 struct memory_pool;
+struct quotas;
 struct watch_hub;
 
 /* All are borrowed; `metrics` and `memory` may be NULL. */
 struct watch_hub *watch_hub_new(struct txn_space *space, struct catalog_cache *cache,
-                                struct metrics *metrics, struct memory_pool *memory);
+                                const struct quotas *quotas, struct metrics *metrics,
+                                struct memory_pool *memory);
 /* Serves until watch_hub_stop(). One thread calls it. */
 void watch_hub_run(struct watch_hub *h);
 void watch_hub_stop(struct watch_hub *h);

@@ -96,12 +96,25 @@ struct subscriber {
     struct last_catalogs dropped;
     tstamp resolved;   /* the least position of its watches, during a heartbeat; or 0 */
     bool is_overtaken; /* a newer token has suppressed its last heartbeat */
+
+    /* WA12. */
+    int64_t n_served;    /* its part of cpu_meter.n_served */
+    int64_t unpaid_ns;   /* CPU time that is too little to be charged yet */
+    int64_t resume_mono; /* it gets nothing until then */
 };
 
 /* A change of a table, or a notification. It is valid until the feed's reader is used again. */
 struct feed_event {
     uint64_t number; /* unique in the hub; 0: there is none */
     struct stream_event change;
+    bool is_large; /* WA11: the hub's thread does not convert it */
+};
+
+/* A change as JSON, or why it has none. */
+struct change_text {
+    enum status st;
+    struct bytes json;
+    struct err err;
 };
 
 /* One reader of a root table or of the notifications, and the watchers that it serves. */
@@ -146,10 +159,20 @@ struct commands {
     ARRAY_OF(struct command)
 };
 
+/* The CPU time of one step of a feed. */
+struct cpu_meter {
+    int64_t start_cpu_ns; /* 0: it is not running */
+    int64_t n_served;
+    struct {
+        ARRAY_OF(struct subscriber *)
+    } served;
+};
+
 struct watch_hub {
     /* Constant. */
     struct txn_space *space;
     struct catalog_cache *cache;
+    const struct quotas *quotas;
     struct memory_pool *memory; /* NULL: no limit */
     struct change_waiter *waiter;
     struct metrics *own_metrics; /* where the node has none */
@@ -174,6 +197,8 @@ struct watch_hub {
     bool has_unchecked;      /* a new watch was checked against an older catalog */
     struct func_env env;     /* the default formats, in UTC */
     struct arena event_mem;
+    struct conversion *conversion; /* owned: of one feed's held event; or NULL */
+    struct cpu_meter meter;
     uint64_t n_events;
     tstamp beat, next_beat; /* the shared feeds read through these for the heartbeats */
     tstamp reported;        /* the last beat whose heartbeats were sent */
@@ -211,9 +236,26 @@ size_t feed_event_bytes(const struct stream_event *e);
 /* Returns whether the node has room for `bytes` in place of the feed's charge. */
 bool feed_has_room(const struct feed *f, size_t bytes);
 void feed_charge(struct feed *f, size_t bytes);
-/* Charges what a catch-up feed keeps until its next step, or closes it. Returns whether its client
- * and the node's memory let it go on. */
+/* Charges what a catch-up feed keeps until its next step, or closes it. Returns whether its
+ * client, its quota and the node's memory let it go on. */
 bool feed_reserve(struct feed *f);
+
+/* feed_convert.c */
+/* Converts f->held, or returns false if the feed is to ask again later. The text is in
+ * hub.event_mem, or lasts until feed_end_conversion(). */
+bool feed_convert(struct feed *f, const struct payer *payer, struct change_text *out);
+/* Stops and frees the feed's conversion, if it has one. It must precede any change of f->held. */
+void feed_end_conversion(struct feed *f);
+
+/* feed_quota.c */
+/* These measure a step. They do nothing unless some tenant has a quota. */
+void meter_start(struct watch_hub *h);
+void meter_count(struct watch_hub *h, struct subscriber *s);
+/* `has_converted`: the step may have charged a conversion, so the subscribers ask for their debt. */
+void meter_stop(struct watch_hub *h, bool has_converted);
+bool subscriber_is_over_quota(struct subscriber *s);
+/* Returns whether it must wait for that, or for its client. */
+bool subscriber_is_held(struct subscriber *s);
 
 /* feed_members.c */
 void feed_join(struct feed *f, struct watcher *w);
@@ -230,8 +272,8 @@ void feed_forget_spans(struct feed *f);
 void feed_match(struct feed *f, const struct stream_event *e);
 
 /* feed_deliver.c */
-/* Gives f->held to its watchers. Returns false if the owner's outbox or the node's memory has
- * filled up before that. */
+/* Gives f->held to its watchers. Returns false if it must wait for the conversion, or for the
+ * owner's client or quota, or for memory. */
 bool feed_deliver(struct feed *f);
 /* Advances f->resolved, and completes the current transaction if that is not later. */
 void feed_resolve(struct feed *f, tstamp ts);

@@ -314,23 +314,51 @@ enum status tenancy_refuse_cpu(struct tenancy *t, struct err *err)
 }
 
 /* Virtual scheduling: each charge moves the tenant's clock ahead by the time that its share needs
- * to earn it. A session waits for its own charge only, so sessions resume one after another. */
-static void charge(struct tenancy *session, struct tenant *t, int64_t cpu_ns, int64_t now)
+ * to earn it. A session waits for its own charge only, so sessions resume one after another.
+ * Returns that clock, or 0 without a quota. */
+static int64_t charge(const struct quotas *q, struct tenant *t, int64_t cpu_ns, int64_t now)
 {
     int64_t percent = t->limits[QUOTA_CPU], earliest = now - CPU_BURST_MS * (int64_t)NS_PER_MS;
+    int64_t paid_mono;
 
     if (percent == QUOTA_UNLIMITED)
-        return;
+        return 0;
     pthread_mutex_lock(&t->mu);
     t->cpu_ns += cpu_ns;
     if (t->cpu_paid_mono < earliest)
         t->cpu_paid_mono = earliest;
-    t->cpu_paid_mono += cpu_ns * 100 / (percent * session->quotas->n_cpus);
-    if (t->cpu_paid_mono > session->resume_mono) {
-        session->resume_mono = t->cpu_paid_mono;
-        session->throttled_by = t;
-    }
+    paid_mono = t->cpu_paid_mono += cpu_ns * 100 / (percent * q->n_cpus);
     pthread_mutex_unlock(&t->mu);
+    return paid_mono;
+}
+
+bool quotas_limit_any(const struct quotas *q)
+{
+    return atomic_load_explicit(&q->any_limit, memory_order_relaxed);
+}
+
+struct payer tenancy_payer(const struct tenancy *t)
+{
+    if (t->tenants[0] == NULL)
+        return (struct payer){0};
+    return (struct payer){t->quotas, {t->tenants[0]->id, t->tenants[1]->id}};
+}
+
+int64_t payer_charge_cpu(const struct payer *p, int64_t cpu_ns)
+{
+    int64_t resume_mono = 0;
+
+    if (p->quotas == NULL || !quotas_limit_any(p->quotas))
+        return 0;
+    pthread_mutex_lock(&p->quotas->mu);
+    for (size_t i = 0; i < 2; i++) {
+        struct tenant *t = quotas_find_locked(p->quotas, p->tenants[i]);
+        int64_t paid_mono = t != NULL ? charge(p->quotas, t, cpu_ns, mono_now()) : 0;
+
+        resume_mono = paid_mono > resume_mono ? paid_mono : resume_mono;
+    }
+    pthread_mutex_unlock(&p->quotas->mu);
+    return resume_mono;
 }
 
 void tenancy_charge_cpu(struct tenancy *t)
@@ -342,8 +370,15 @@ void tenancy_charge_cpu(struct tenancy *t)
         return;
     t->cpu_ns = thread_cpu_ns();
     now = mono_now();
-    for (size_t i = 0; i < 2; i++)
-        charge(t, t->tenants[i], before != 0 && t->cpu_ns > before ? t->cpu_ns - before : 0, now);
+    for (size_t i = 0; i < 2; i++) {
+        int64_t paid_mono = charge(t->quotas, t->tenants[i],
+                                   before != 0 && t->cpu_ns > before ? t->cpu_ns - before : 0, now);
+
+        if (paid_mono > t->resume_mono) {
+            t->resume_mono = paid_mono;
+            t->throttled_by = t->tenants[i];
+        }
+    }
 }
 
 void tenancy_leave_thread(struct tenancy *t)

@@ -33,6 +33,9 @@ int64_t quotas_round(struct quotas *q, const bool *stop);
 /* Answers another node. Returns false if the question is of another kind. */
 bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out);
 
+/* Returns whether some tenant of the cluster has a quota. */
+bool quotas_limit_any(const struct quotas *q);
+
 /* What an open transaction has loaded for one tenant. */
 struct load_charge {
     uint32_t tenant;
@@ -95,6 +98,15 @@ void tenancy_end_loads(struct tenancy *t);
  * tenant sends more than its storage quota in that time. */
 enum status tenancy_charge_notification(struct tenancy *t, size_t bytes, int64_t history_ns,
                                         struct err *err) MRD_CHECKED;
+
+/* A session's tenants, for work that another thread does for it. It may outlive the session. */
+struct payer {
+    struct quotas *quotas; /* NULL: it is exempt */
+    uint32_t tenants[2];
+};
+struct payer tenancy_payer(const struct tenancy *t);
+/* Returns the time at which the tenants' CPU time is paid for, or 0 if they have no such quota. */
+int64_t payer_charge_cpu(const struct payer *p, int64_t cpu_ns);
 
 enum { TENANT_NAME_MAX = 64 };
 
