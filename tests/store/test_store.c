@@ -615,7 +615,9 @@ int main(void)
         T(crash_of_the_leader_loses_nothing_acknowledged),
         T(crash_under_load_keeps_every_acknowledged_row),
         T(power_loss_of_all_nodes_keeps_every_acknowledged_row),
-        T(node_that_was_away_catches_up_from_the_log_on_disk),
+        /* Under TSan one of its entries takes longer than a short lease, which then lapses. */
+        cmocka_unit_test_setup_teardown(node_that_was_away_catches_up_from_the_log_on_disk,
+                                        setup_slow_lease, teardown),
         T(log_is_cut_only_behind_what_everybody_has),
         T(full_disk_refuses_writes_until_there_is_room),
         T(low_disk_hands_over_to_one_with_room),
