@@ -256,6 +256,11 @@ out:
     return note_failure(e, st);
 }
 
+void engine_let_edits_lead(struct engine_txn *x)
+{
+    x->batch.edits_may_lead = true;
+}
+
 void engine_abort(struct engine_txn *x)
 {
     struct engine *e;
@@ -265,7 +270,7 @@ void engine_abort(struct engine_txn *x)
     e = x->e;
     buf_reset(&x->batch.ops);
     memset(x->batch.touches, 0, sizeof x->batch.touches);
-    x->batch.has_edits = false;
+    x->batch.has_edits = x->batch.edits_may_lead = false;
     for (int i = 0; i < ENGINE_SPARES && x->batch.ops.cap <= ENGINE_SPARE_BYTES_MAX; i++) {
         struct engine_txn *none = NULL;
 

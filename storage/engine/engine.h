@@ -88,6 +88,9 @@ enum status engine_delete(struct engine_txn *x, enum engine_table t, struct byte
  * commit that returned before it. A failed sync is ST_FATAL: the process must stop, and every later write
  * fails too. A full disk is ST_REJECT 53100. ST_RETRY: it kept meeting other writers of the same keys. */
 enum status engine_commit(struct engine_txn *x, enum engine_sync sync, struct err *err) MRD_CHECKED;
+/* E14: lets readers see some row versions of the transaction before the rest. It is for versions
+ * that no reader looks at before the commit has returned, and that may be written twice. */
+void engine_let_edits_lead(struct engine_txn *x);
 void engine_abort(struct engine_txn *x); /* NULL is fine */
 
 /* Removes [from, to) in a transaction of its own, never synced. An empty `to` is the end of the table. Nobody

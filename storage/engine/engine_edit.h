@@ -30,6 +30,7 @@ struct engine_editor {
         struct buf key;
         int64_t ts;
     } replaced;
+    size_t copied_bytes; /* of stored values that the edits have written to another key */
     bool has_conflicted; /* set by the engine: an earlier attempt met another writer */
 };
 

@@ -33,6 +33,7 @@ struct engine_batch {
     struct buf ops; /* op_next() reads it */
     bool touches[ENGINE_TABLES];
     bool has_edits;
+    bool edits_may_lead; /* see engine_let_edits_lead() */
 };
 
 /* Reads the next write from ops. False at the end. The content is this process's own, so it is asserted. */

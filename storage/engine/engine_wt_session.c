@@ -124,8 +124,14 @@ static void unpin_pages(struct wt_session *s, const struct engine_batch *batch)
 struct attempt {
     struct wt_session *s;
     struct engine_editor editor;
-    int64_t mono; /* when the last write ended */
+    size_t copied_max; /* as in wt_commit */
+    int64_t mono;      /* when the last write ended */
 };
+
+static bool has_copied_too_much(const struct attempt *a)
+{
+    return a->copied_max != 0 && a->editor.copied_bytes > a->copied_max;
+}
 
 static enum status run_op(struct attempt *a, const struct engine_op *op, struct err *err)
 {
@@ -154,8 +160,22 @@ static enum status run_in_order(struct attempt *a, const struct engine_batch *ba
     enum status st = ST_OK;
 
     a->mono = mono_now();
-    while (st == ST_OK && engine_op_next(&ops, &op))
+    while (st == ST_OK && !has_copied_too_much(a) && engine_op_next(&ops, &op))
         st = run_op(a, &op, err);
+    return st;
+}
+
+/* Advances *io_rest over the next edits, until they have copied enough for one transaction. */
+static enum status run_edits(struct attempt *a, struct rd *io_rest, struct err *err)
+{
+    struct engine_op op;
+    enum status st = ST_OK;
+
+    a->mono = mono_now();
+    while (st == ST_OK && !has_copied_too_much(a) && engine_op_next(io_rest, &op)) {
+        if (op.edit != NULL && !op.removes)
+            st = run_op(a, &op, err);
+    }
     return st;
 }
 
@@ -186,41 +206,54 @@ static enum status run_downwards(struct attempt *a, const struct engine_batch *b
     sorted = (void *)all.ptr;
     qsort(sorted, n, sizeof op, by_key_downwards);
     a->mono = mono_now();
-    for (size_t i = 0; st == ST_OK && i < n; i++)
+    for (size_t i = 0; st == ST_OK && !has_copied_too_much(a) && i < n; i++)
         st = run_op(a, &sorted[i], err);
     buf_fini(&all);
     return st;
 }
 
-/* ST_RETRY: another writer was at the same keys, and nothing happened. */
-static enum status run_batch(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                             const atomic_bool *in_checkpoint, bool is_repeated, struct err *err)
+/* Runs the whole batch, or a piece of the edits in *io_edits. ST_RETRY: another writer was at the
+ * same keys, and nothing happened. */
+static enum status run_batch(struct wt_session *s, const struct wt_commit *c, struct rd *io_edits,
+                             bool is_repeated, struct err *err)
 {
     struct attempt a = {
-        .s = s, .editor = {.c = wt_session_cursor(s, ENGINE_DATA), .has_conflicted = is_repeated}};
+        .s = s,
+        .editor = {.c = wt_session_cursor(s, ENGINE_DATA), .has_conflicted = is_repeated},
+        .copied_max = c->copied_max};
+    struct rd rest = io_edits != NULL ? *io_edits : (struct rd){0};
     WT_SESSION *ws = s->session;
     enum status st = check(s, ws->begin_transaction(ws, NULL), "commit", err);
 
     if (st != ST_OK)
         return st;
     s->has_delivered = true; /* the transaction cannot be exchanged under its writes */
-    if (batch->touches[ENGINE_DATA] && atomic_load_explicit(in_checkpoint, memory_order_relaxed))
-        st = run_downwards(&a, batch, err);
+    if (io_edits != NULL)
+        st = run_edits(&a, &rest, err);
+    else if (c->batch->touches[ENGINE_DATA] &&
+             atomic_load_explicit(c->in_checkpoint, memory_order_relaxed))
+        st = run_downwards(&a, c->batch, err);
     else
-        st = run_in_order(&a, batch, err);
+        st = run_in_order(&a, c->batch, err);
+    if (st == ST_OK && io_edits == NULL && has_copied_too_much(&a))
+        st = ST_NOTFOUND;
     engine_editor_fini(&a.editor);
-    unpin_pages(s, batch);
-    if (st == ST_OK) /* a commit that fails rolls back */
-        return check(s, ws->commit_transaction(ws, syncs ? "sync=on" : "sync=off"), "commit", err);
-    (void)ws->rollback_transaction(ws, NULL); /* st is the result */
+    unpin_pages(s, c->batch);
+    if (st != ST_OK) {
+        (void)ws->rollback_transaction(ws, NULL); /* st is the result */
+        return st;
+    }
+    /* A commit that fails rolls back. */
+    st = check(s, ws->commit_transaction(ws, c->syncs ? "sync=on" : "sync=off"), "commit", err);
+    if (st == ST_OK && io_edits != NULL)
+        *io_edits = rest;
     return st;
 }
 
 /* Nothing that a transaction writes can be evicted before it ends, so the library rolls back one
  * that needs most of the cache, just as after a conflict. Repetitions may therefore exceed it. */
-static enum status run_beyond_cache(struct wt_session *s, const struct engine_batch *batch,
-                                    bool syncs, const atomic_bool *in_checkpoint, bool is_repeated,
-                                    struct err *err)
+static enum status run_beyond_cache(struct wt_session *s, const struct wt_commit *c,
+                                    struct rd *io_edits, bool is_repeated, struct err *err)
 {
     WT_SESSION *ws = s->session;
     enum status st;
@@ -230,18 +263,18 @@ static enum status run_beyond_cache(struct wt_session *s, const struct engine_ba
     TRY(check(s, ws->begin_transaction(ws, NULL), "commit", err));
     TRY(check(s, ws->rollback_transaction(ws, NULL), "commit", err));
     TRY(check(s, ws->reconfigure(ws, "ignore_cache_size=true"), "commit", err));
-    st = run_batch(s, batch, syncs, in_checkpoint, is_repeated, err);
+    st = run_batch(s, c, io_edits, is_repeated, err);
     ret = ws->reconfigure(ws, "ignore_cache_size=false");
     ASSERT(ret == 0); /* it fails only inside a transaction */
 out:
     return st;
 }
 
-enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                              bool is_large, const atomic_bool *in_checkpoint, struct err *err)
+static enum status run_until_committed(struct wt_session *s, const struct wt_commit *c,
+                                       struct rd *io_edits, struct err *err)
 {
-    enum status st = is_large ? run_beyond_cache(s, batch, syncs, in_checkpoint, false, err)
-                              : run_batch(s, batch, syncs, in_checkpoint, false, err);
+    enum status st = c->is_large ? run_beyond_cache(s, c, io_edits, false, err)
+                                 : run_batch(s, c, io_edits, false, err);
 
     for (int n = 0; st == ST_RETRY && n < CONFLICT_RETRIES; n++) {
         /* The other writer is in the middle of a short transaction, perhaps without a CPU. */
@@ -249,8 +282,25 @@ enum status wt_session_commit(struct wt_session *s, const struct engine_batch *b
             sched_yield();
         else
             mono_sleep_until(mono_now() + NS_PER_MS / 4);
-        st = run_beyond_cache(s, batch, syncs, in_checkpoint, true, err);
+        st = run_beyond_cache(s, c, io_edits, true, err);
     }
+    return st;
+}
+
+enum status wt_session_commit(struct wt_session *s, const struct wt_commit *c, struct err *err)
+{
+    return run_until_committed(s, c, NULL, err);
+}
+
+enum status wt_session_commit_edits(struct wt_session *s, const struct wt_commit *c,
+                                    struct err *err)
+{
+    struct rd edits = rd_of(buf_bytes(&c->batch->ops));
+    enum status st = ST_OK;
+
+    ASSERT(c->batch->edits_may_lead && c->copied_max != 0); /* E14 */
+    while (st == ST_OK && rd_left(&edits) > 0)
+        st = run_until_committed(s, c, &edits, err);
     return st;
 }
 

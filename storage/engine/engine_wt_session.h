@@ -48,11 +48,21 @@ static inline WT_ITEM wt_item(struct bytes b)
 /* Raises the error for a nonzero result of the library. */
 enum status wt_error(struct damage *damage, int ret, const char *what, struct err *err) MRD_CHECKED;
 
+struct wt_commit {
+    const struct engine_batch *batch;
+    const atomic_bool *in_checkpoint;
+    bool syncs, is_large;
+    size_t copied_max; /* the limit for engine_editor.copied_bytes; 0: none */
+};
+
 /* Runs the batch as one transaction, and repeats it after a rollback. A repetition may exceed the
- * cache, and so may the first attempt at a large batch. */
-enum status wt_session_commit(struct wt_session *s, const struct engine_batch *batch, bool syncs,
-                              bool is_large, const atomic_bool *in_checkpoint,
+ * cache, and so may the first attempt at a large batch. ST_NOTFOUND, with nothing written, if its
+ * edits copy too much. */
+enum status wt_session_commit(struct wt_session *s, const struct wt_commit *c,
                               struct err *err) MRD_CHECKED;
+/* Runs only its edits that write, and commits whenever they have copied that much. */
+enum status wt_session_commit_edits(struct wt_session *s, const struct wt_commit *c,
+                                    struct err *err) MRD_CHECKED;
 enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
                                 struct bytes to, struct err *err) MRD_CHECKED;
 

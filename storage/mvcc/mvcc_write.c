@@ -116,8 +116,10 @@ static enum status replace_head(struct write *w, const struct mvcc_version *head
     enum status st;
 
     TRY(overwrite_head(w, linked, err));
-    if (is_newer)
+    if (is_newer) {
         TRY(put_in_region(w, MVCC_REGION_PAST, w->ts, buf_bytes(&w->ed->old_value), err));
+        w->ed->copied_bytes += w->ed->old_value.len;
+    }
     if (head->value.len == LARGE_STUB_BYTES && is_newer)
         TRY(list_if_stub(w, buf_bytes(&w->ed->old_value), err));
     st = add_chore(w, false, err);

@@ -428,6 +428,7 @@ static enum status commit(struct engine_txn *x, struct apply *applies, size_t n,
 {
     enum status st;
 
+    engine_let_edits_lead(x); /* locks and the safe time keep readers from what is not applied */
     for (struct apply *a; (a = next_to_lock(applies, n)) != NULL; a->holds_write_mu = true)
         pthread_mutex_lock(&a->tablet->write_mu);
     st = unstored_commit(x, applies, n, err);

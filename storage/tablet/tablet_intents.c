@@ -302,6 +302,7 @@ static enum status move_part(struct tablet *t, const struct picked *p, struct er
         TRY(engine_delete(x, ENGINE_DATA, state_key_bytes(&key), err));
     if (goes && p->alone)
         TRY(engine_delete(x, ENGINE_DATA, state_key_bytes(&whole), err));
+    engine_let_edits_lead(x);         /* readers wait until the part is noted as moved */
     pthread_mutex_lock(&t->write_mu); /* PK3 */
     st = engine_commit(x, ENGINE_NOSYNC, err);
     pthread_mutex_unlock(&t->write_mu);

@@ -21,6 +21,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "storage/engine/engine_edit.h"
 #include "storage/engine/engine_wt_cache.h"
 #include "storage/log/plog.h"
 #include "storage/log/seglog.h"
@@ -683,6 +684,83 @@ static void segment_made_in_advance_leaves_room(void **state)
     assert_int_equal(umount(*state), 0);
 }
 
+enum { WIDE_ROWS = 200, WIDE_BYTES = 128 * 1024 };
+
+/* Returns the length of the row's value at t, or -1 if it has none. */
+static long wide_row_at(struct engine *e, int i, tstamp t)
+{
+    struct mvcc_read seen = {0};
+    struct arena mem;
+    struct bytes value;
+    char key[16];
+    tstamp ts;
+    enum status st;
+
+    (void)snprintf(key, sizeof key, "wide%04d", i);
+    arena_init(&mem, 0);
+    st = mvcc_get(e, bytes_str(key), t, &mem, &value, &ts, &seen, NULL);
+    arena_fini(&mem);
+    assert_true(st == ST_OK || st == ST_NOTFOUND);
+    return st == ST_OK ? (long)value.len : -1;
+}
+
+static int n_uncommitted_max;
+
+/* It is the last edit of its batch, and counts the deletions that other readers do not see yet. */
+static enum status count_uncommitted(struct engine_editor *ed, struct bytes key, struct bytes value,
+                                     struct err *err)
+{
+    int n = 0;
+
+    (void)key;
+    (void)value;
+    (void)err;
+    for (int i = 0; i < WIDE_ROWS; i++)
+        n += wide_row_at(ed->c->e, i, 30) >= 0;
+    n_uncommitted_max = n > n_uncommitted_max ? n : n_uncommitted_max;
+    return ST_OK;
+}
+
+/* E14 */
+static void replaced_values_reach_the_past_in_pieces(void **state)
+{
+    static uint8_t wide[WIDE_BYTES];
+    struct engine *e = open_at(*state);
+    struct engine_txn *x;
+    uint8_t *edit_key, *edit_value;
+    char key[16];
+
+    assert_int_equal(mvcc_enable_heads(e, NULL), ST_OK);
+    for (int i = 0; i < WIDE_ROWS; i++) {
+        (void)snprintf(key, sizeof key, "wide%04d", i);
+        assert_int_equal(engine_begin(e, &x, NULL), ST_OK);
+        assert_int_equal(mvcc_put(x, bytes_str(key), 10, bytes_of(wide, sizeof wide), NULL), ST_OK);
+        assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+    }
+    assert_int_equal(engine_begin(e, &x, NULL), ST_OK);
+    for (int i = 0; i < WIDE_ROWS; i++) {
+        (void)snprintf(key, sizeof key, "wide%04d", i);
+        if (i % 2 == 0)
+            assert_int_equal(mvcc_put(x, bytes_str(key), 20, bytes_str("short"), NULL), ST_OK);
+        assert_int_equal(mvcc_tombstone(x, bytes_str(key), 30, NULL), ST_OK);
+    }
+    assert_int_equal(engine_edit_room(x,
+                                      &(struct engine_edit){.fn = count_uncommitted, .key_len = 16},
+                                      &edit_key, &edit_value, NULL),
+                     ST_OK);
+    memset(edit_key, 'z', 16);
+    engine_let_edits_lead(x);
+    assert_int_equal(engine_commit(x, ENGINE_NOSYNC, NULL), ST_OK);
+    assert_in_range(n_uncommitted_max, 1, (4 << 20) / WIDE_BYTES + 1);
+    for (int i = 0; i < WIDE_ROWS; i++) {
+        assert_int_equal(wide_row_at(e, i, 9), -1);
+        assert_int_equal(wide_row_at(e, i, 19), WIDE_BYTES);
+        assert_int_equal(wide_row_at(e, i, 29), i % 2 == 0 ? 5 : WIDE_BYTES);
+        assert_int_equal(wide_row_at(e, i, 30), -1);
+    }
+    engine_close(e);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(int argc, char **argv)
@@ -700,6 +778,7 @@ int main(int argc, char **argv)
         TEST(churn_beyond_the_cache_leaves_lookaside_alone),
         TEST(stalled_reader_leaves_lookaside_alone),
         TEST(stalled_checkpoint_holds_writers_back),
+        TEST(replaced_values_reach_the_past_in_pieces),
     };
 
     if (argc == 4)
