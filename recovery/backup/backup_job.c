@@ -416,22 +416,27 @@ struct creation {
     uint64_t job;
 };
 
-/* Backups to a destination take turns, so one database's owner must not fill the queue. */
-static enum status check_share(struct txn *t, uint32_t database, struct arena *mem, struct err *err)
+/* Backups to a destination take turns, and verifications share threads. So the owner of a database
+ * must not fill their queues. */
+enum status backups_check_share(struct txn *t, uint32_t database, const char *noun,
+                                uint32_t (*database_of)(const char *kind, struct bytes args),
+                                struct err *err)
 {
-    enum { BACKUPS_PER_DATABASE_MAX = 2 };
-    struct job_args other;
+    enum { JOBS_PER_DATABASE_MAX = 2 };
+    struct arena mem;
     struct job *jobs;
     size_t n = 0, n_own = 0;
-    enum status st = jobs_list(t, TXN_LOCK_SHARED, mem, &jobs, &n, err);
+    enum status st;
 
+    arena_init(&mem, 0);
+    st = jobs_list(t, TXN_LOCK_SHARED, &mem, &jobs, &n, err);
     for (size_t i = 0; st == ST_OK && i < n; i++)
-        n_own += !job_ended(&jobs[i]) && strcmp(jobs[i].kind, backup_kind) == 0 &&
-                 decode_args(jobs[i].args, mem, &other) && other.order.database == database;
-    if (n_own < BACKUPS_PER_DATABASE_MAX)
+        n_own += !job_ended(&jobs[i]) && database_of(jobs[i].kind, jobs[i].args) == database;
+    arena_fini(&mem);
+    if (n_own < JOBS_PER_DATABASE_MAX)
         return st;
     (void)err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
-                  "%zu backups of this database are already running or waiting", n_own);
+                  "%zu %s of this database are already running or waiting", n_own, noun);
     return err_hint(err, "Wait for one to end, or cancel it. See SHOW JOBS.");
 }
 
@@ -450,8 +455,8 @@ static enum status create(struct txn *t, void *arg, struct err *err)
     order.what = arena_printf(&mem, "%sbackup to %s", c->args.order.full ? "full " : "",
                               chain_name(&c->args.order, &mem));
     txn_frees_room(t);
-    if (c->args.order.database != 0)
-        TRY(check_share(t, c->args.order.database, &mem, err));
+    if (c->args.order.database != 0 && !c->args.order.is_superuser)
+        TRY(backups_check_share(t, c->args.order.database, "backups", backup_job_database, err));
     TRY(job_create(c->b->o.jobs, t, &order, &c->job, err));
     if (needed != 0)
         st = protect(t, job_owner(c->job, &mem), needed, err);

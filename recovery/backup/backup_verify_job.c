@@ -264,9 +264,33 @@ out:
     return backups_fail_if_unreachable(st, err);
 }
 
+/* Returns 0 unless the job verifies the backups of one database. */
+static uint32_t verified_database(const char *kind, struct bytes args)
+{
+    struct rd in = rd_of(args);
+    struct arena mem;
+    uint32_t database;
+
+    if (strcmp(kind, verify_kind) != 0 || rd_u8(&in) != ARGS_FORMAT)
+        return 0;
+    (void)rd_bytes(&in); /* the destination */
+    arena_init(&mem, 0);
+    database = database_folder_id(rd_text(&in, &mem));
+    arena_fini(&mem);
+    return database;
+}
+
+/* The owners of databases must not keep the cluster's verification waiting for a thread. */
+static bool is_of_cluster(const struct job *job)
+{
+    return verified_database(job->kind, job->args) == 0;
+}
+
 void backup_verify_register(struct backups *b)
 {
-    jobs_register(b->o.jobs, &(struct job_kind){.name = verify_kind, .arg = b, .run = run});
+    jobs_register(b->o.jobs,
+                  &(struct job_kind){
+                      .name = verify_kind, .arg = b, .run = run, .uses_reserve = is_of_cluster});
 }
 
 enum status backup_verify_create(struct backups *b, struct txn *txn,
@@ -314,20 +338,27 @@ struct creation {
     struct backups *b;
     const struct backup_folder *folder;
     tstamp t;
+    bool is_superuser;
     uint64_t job;
 };
 
 static enum status create(struct txn *txn, void *arg, struct err *err)
 {
     struct creation *c = arg;
+    uint32_t database = database_folder_id(c->folder->cluster_id);
+    enum status st;
 
-    return backup_verify_create(c->b, txn, c->folder, c->t, &c->job, err);
+    if (database != 0 && !c->is_superuser)
+        TRY(backups_check_share(txn, database, "verifications", verified_database, err));
+    st = backup_verify_create(c->b, txn, c->folder, c->t, &c->job, err);
+out:
+    return st;
 }
 
 enum status backup_verify_start(struct backups *b, const struct backup_folder *folder, tstamp t,
-                                uint64_t *out_job, struct err *err)
+                                bool is_superuser, uint64_t *out_job, struct err *err)
 {
-    struct creation c = {b, folder, t, 0};
+    struct creation c = {b, folder, t, is_superuser, 0};
     enum status st =
         backups_transact(b, &(struct txn_patience){.cancel = folder->cancel}, create, &c, err);
 

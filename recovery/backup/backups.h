@@ -106,6 +106,7 @@ struct backup_order {
     bool ends_now; /* backup_start() sets `as_of` if that is 0 */
     enum backup_digests digests;
     uint32_t database; /* the id of the only one to back up; 0: the whole cluster */
+    bool is_superuser; /* the backups that wait already do not keep it from starting */
 };
 
 struct backup_result {
@@ -128,7 +129,7 @@ struct backup_result backup_result_of(const struct job *job);
 
 /* Creates a job that verifies the chain at t, or at BACKUP_NEWEST, and records the result. */
 enum status backup_verify_start(struct backups *b, const struct backup_folder *folder, tstamp t,
-                                uint64_t *out_job, struct err *err) MRD_CHECKED;
+                                bool is_superuser, uint64_t *out_job, struct err *err) MRD_CHECKED;
 /* Decodes job.at of a verification job that is done. */
 struct backup_verification backup_verification_of(const struct job *job);
 

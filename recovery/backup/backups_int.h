@@ -70,6 +70,10 @@ void backup_job_register(struct backups *b);
 /* The checks of backup_start(). */
 enum status backup_check_start(struct backups *b, const char *destination, uint32_t database,
                                const struct txn_patience *how, struct err *err) MRD_CHECKED;
+/* Returns 53400 if the database has too many of the jobs that `database_of` recognizes. */
+enum status backups_check_share(struct txn *t, uint32_t database, const char *noun,
+                                uint32_t (*database_of)(const char *kind, struct bytes args),
+                                struct err *err) MRD_CHECKED;
 /* Creates a backup job for a schedule, in t. It records digests and is verified afterwards. It is
  * incremental from `from`, or full if that is 0, and ends at `to`, or at its start if that is 0. */
 enum status backup_job_for_schedule(struct backups *b, struct txn *t, const char *destination,

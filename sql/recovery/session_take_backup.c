@@ -208,6 +208,7 @@ enum status session_take_backup(struct session *s, const struct backup_stmt *t,
     TRY(check_not_loading(s, order.as_of, &how, err));
     /* The client goes on at once, and these backups restore only to their end. */
     order.ends_now = detached && (order.full || order.database != 0);
+    order.is_superuser = s->env.user->superuser;
     TRY(backup_start(b, &order, &how, &job.id, err));
     if (detached) {
         send_detached(out, job.id, take_backup_columns);
@@ -354,7 +355,8 @@ enum status session_verify_backup(struct session *s, const struct backup_stmt *t
     TRY(backup_stmt_boolean(t, "schemas", &schemas, err));
     TRY(t->database.name != NULL ? choose_database_folder(s, t, &at, &mem, &folder, err)
                                  : choose_folder(s, b, t, &mem, &folder, err));
-    TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, &job.id, err));
+    TRY(backup_verify_start(b, &folder, at != 0 ? at : BACKUP_NEWEST, s->env.user->superuser,
+                            &job.id, err));
     if (detached) {
         send_detached(out, job.id, verify_backup_columns);
         goto out;

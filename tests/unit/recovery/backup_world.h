@@ -294,7 +294,7 @@ static inline enum status verify_newest(size_t i, struct err *err)
     struct backup_folder folder = own_folder(i);
     uint64_t job;
 
-    must(backup_verify_start(nodes[i].backups, &folder, BACKUP_NEWEST, &job, err), err);
+    must(backup_verify_start(nodes[i].backups, &folder, BACKUP_NEWEST, true, &job, err), err);
     return job_wait(nodes[i].jobs, job, &(struct job_wait){0}, err);
 }
 
