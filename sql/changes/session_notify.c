@@ -47,7 +47,7 @@ static enum status queue(struct session *s, enum action_kind kind, struct bytes 
     if (q != NULL && q->bytes > MEMORY_POOL_EXEMPT && !memory_pool_admits(q->bytes, text.len))
         return memory_pool_refuse(err);
     if (kind == ACTION_NOTIFY && tenancy_may_be_limited(&s->tenancy) &&
-        tenancy_charge_notification(&s->tenancy, NOTE_OVERHEAD_BYTES + text.len,
+        tenancy_charge_notification(&s->tenancy, s->who.job_owner, NOTE_OVERHEAD_BYTES + text.len,
                                     s->db->opts.history_ns, err) != ST_OK)
         return ST_REJECT;
     if (q == NULL) {

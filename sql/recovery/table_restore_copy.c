@@ -132,19 +132,41 @@ static bool runs_code(const struct copy *c)
     return runs;
 }
 
-/* The former owner chose the code, and may still replace its functions. */
-static enum status give_to(const struct copy *c, const char *owner, const char *warning,
+/* Rows of pg_unowned count for no role's quota, and a role that restores its own data could not
+ * read them. */
+static enum status withhold_rows(const struct copy *c, const char *why, struct err *err)
+{
+    struct restore_run *run = c->run;
+
+    if (object_is_matview(c->was)) {
+        warn(c, arena_printf(&run->mem, "is not populated, because %s", why));
+        return restore_sql(
+            run, arena_printf(&run->mem, "REFRESH MATERIALIZED VIEW %s WITH NO DATA", c->staged),
+            err);
+    }
+    (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                  "must be superuser to copy table %s, because %s",
+                  names_show_full(run->then, c->was, &run->mem), why);
+    return err_hint(err, "The copy would belong to " ROLES_UNOWNED ".");
+}
+
+/* The former owner chose the code, and may still replace its functions. `why` is set for
+ * pg_unowned. */
+static enum status give_to(const struct copy *c, const char *owner, const char *why,
                            struct err *err)
 {
+    struct restore_run *run = c->run;
     enum status st;
 
-    if (strcmp(owner, ROLES_UNOWNED) != 0 && runs_code(c) &&
-        !roles_is_superuser(c->run->then, c->was->owner)) {
+    if (why == NULL && runs_code(c) && !roles_is_superuser(run->then, c->was->owner)) {
         owner = ROLES_UNOWNED;
-        warning = "belongs to " ROLES_UNOWNED ", because it runs code of its former owner";
+        why = "it runs code of its former owner";
     }
-    warn(c, warning);
-    st = alter(c, arena_printf(&c->run->mem, "OWNER TO %s", owner), err);
+    if (why != NULL && run->request.role != 0)
+        return withhold_rows(c, why, err);
+    warn(c, why != NULL ? arena_printf(&run->mem, "belongs to %s, because %s", owner, why)
+                        : arena_printf(&run->mem, "belongs to today's owner, %s", owner));
+    st = alter(c, arena_printf(&run->mem, "OWNER TO %s", owner), err);
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
         return err_hint(err, "Before the upgrade is finalized, add WITH (live) to keep its owner.");
     return st;
@@ -293,12 +315,11 @@ static enum status follow_original(const struct copy *c, struct err *err)
     if (has_other_owner) /* other rules trust what a superuser owns */
         why = "the table in its place has another owner";
     if (why != NULL) {
-        TRY(give_to(c, ROLES_UNOWNED,
-                    arena_printf(&run->mem, "belongs to " ROLES_UNOWNED ", because %s", why), err));
+        TRY(give_to(c, ROLES_UNOWNED, why, err));
     } else if (original != NULL && original->owner != c->was->owner) {
         const char *owner = dump_ident(roles_name(now, NULL, original->owner), &run->mem);
 
-        TRY(give_to(c, owner, arena_printf(&run->mem, "belongs to today's owner, %s", owner), err));
+        TRY(give_to(c, owner, NULL, err));
     }
 out:
     catalog_unref(now);

@@ -14,6 +14,7 @@
 #include "sql/session/current_of.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_quota.h"
 
 /* Rows */
 
@@ -68,6 +69,8 @@ static enum status read_row(struct session *s, struct portal *p, const struct da
     enum status st = ST_OK;
 
     TRY(limit_memory(&p->mem, err)); /* the session's other portals may hold too much */
+    if (p->run != NULL && tenancy_may_be_limited(&s->tenancy)) /* its functions may write */
+        TRY(session_check_storage(s, &p->prepared->bound, err));
     st = p->run == NULL ? ST_NOTFOUND : session_next_row(s, p->prepared, p->run, true, out, err);
     if (st == ST_NOTFOUND && p->run != NULL) {
         run_close(p->run);

@@ -102,19 +102,38 @@ static enum status check_notification(struct quotas *q, struct tenant *t, size_t
     return st;
 }
 
-enum status tenancy_charge_notification(struct tenancy *t, size_t bytes, int64_t history_ns,
-                                        struct err *err)
+/* A tenant may be NULL. */
+static enum status charge_notification(struct quotas *q, struct tenant *const tenants[2],
+                                       size_t bytes, int64_t history_ns, struct err *err)
 {
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++)
-        TRY(check_notification(t->quotas, t->tenants[i], bytes, history_ns, err));
-    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
-        pthread_mutex_lock(&t->tenants[i]->mu);
-        if (t->tenants[i]->limits[QUOTA_STORAGE] != QUOTA_UNLIMITED)
-            t->tenants[i]->notified_bytes += (double)bytes;
-        pthread_mutex_unlock(&t->tenants[i]->mu);
+    for (size_t i = 0; i < 2; i++)
+        TRY(tenants[i] != NULL ? check_notification(q, tenants[i], bytes, history_ns, err) : ST_OK);
+    for (size_t i = 0; i < 2; i++) {
+        if (tenants[i] == NULL || tenants[i]->limits[QUOTA_STORAGE] == QUOTA_UNLIMITED)
+            continue;
+        pthread_mutex_lock(&tenants[i]->mu);
+        tenants[i]->notified_bytes += (double)bytes;
+        pthread_mutex_unlock(&tenants[i]->mu);
     }
 out:
+    return st;
+}
+
+enum status tenancy_charge_notification(struct tenancy *t, uint32_t job_owner, size_t bytes,
+                                        int64_t history_ns, struct err *err)
+{
+    struct quotas *q = t->quotas;
+    enum status st;
+
+    if (t->job_database == 0)
+        return charge_notification(q, t->tenants, bytes, history_ns, err);
+    pthread_mutex_lock(&q->mu); /* no connection keeps a job's tenants alive */
+    st = charge_notification(q,
+                             (struct tenant *[]){quotas_find_locked(q, job_owner),
+                                                 quotas_find_locked(q, t->job_database)},
+                             bytes, history_ns, err);
+    pthread_mutex_unlock(&q->mu);
     return st;
 }

@@ -95,9 +95,9 @@ enum status tenancy_charge_load(struct tenancy *t, uint32_t owner, size_t bytes,
 /* The transaction has ended. */
 void tenancy_end_loads(struct tenancy *t);
 /* Counts a notification, which is stored for `history_ns`. Returns 53400, and counts nothing, if a
- * tenant sends more than its storage quota in that time. */
-enum status tenancy_charge_notification(struct tenancy *t, size_t bytes, int64_t history_ns,
-                                        struct err *err) MRD_CHECKED;
+ * tenant sends more than its storage quota in that time. A job counts for `job_owner`. */
+enum status tenancy_charge_notification(struct tenancy *t, uint32_t job_owner, size_t bytes,
+                                        int64_t history_ns, struct err *err) MRD_CHECKED;
 
 /* A session's tenants, for work that another thread does for it. It may outlive the session. */
 struct payer {
