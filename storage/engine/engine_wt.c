@@ -41,8 +41,6 @@ enum {
     WRITERS_MAX = 24,      /* the most workers, and the other threads that commit */
     SESSIONS_INTERNAL = 64 /* the library's own, generously */
 };
-/* Replacing a row holds its intent, both versions and its past record in the cache at once. */
-enum { LARGE_BATCH_SHARE = 8 };
 _Static_assert(ENGINE_SESSIONS_MAX == 64, "the free sessions of a pool are the bits of a word");
 
 #define MIB ((uint64_t)1 << 20)
@@ -192,40 +190,12 @@ out:
     return st;
 }
 
-/* E14. A small batch may replace any amount of data, which its edits copy to the past. If that is
- * too much for one transaction, they go ahead in pieces, and the batch then finds nothing to copy.
- * No checkpoint comes in between. */
-static enum status commit_batch(struct wt_engine *e, struct wt_session *s,
-                                const struct engine_batch *batch, bool syncs, struct err *err)
-{
-    enum { PIECE_BYTES_MAX = 16 * 1024 * 1024 };
-    const size_t large_bytes = e->room.cache_bytes / LARGE_BATCH_SHARE;
-    const size_t piece_bytes = large_bytes < PIECE_BYTES_MAX ? large_bytes : PIECE_BYTES_MAX;
-    struct wt_commit c = {.batch = batch,
-                          .in_checkpoint = &e->in_checkpoint,
-                          .syncs = syncs,
-                          .is_large = batch->touches[ENGINE_DATA] && batch->ops.len > large_bytes,
-                          .copied_max = batch->edits_may_lead ? piece_bytes + batch->ops.len : 0};
-    const struct wt_commit pieces = {batch, &e->in_checkpoint, .is_large = true,
-                                     .copied_max = piece_bytes};
-    enum status st = wt_session_commit(s, &c, err);
-
-    if (st != ST_NOTFOUND)
-        return st;
-    c.copied_max = 0;
-    pthread_mutex_lock(&e->upkeep_mu);
-    st = wt_session_commit_edits(s, &pieces, err);
-    if (st == ST_OK)
-        st = wt_session_commit(s, &c, err);
-    pthread_mutex_unlock(&e->upkeep_mu);
-    return st;
-}
-
 static enum status wt_apply(struct engine *base, const struct engine_batch *batch,
                             enum engine_sync sync, struct err *err)
 {
     struct wt_engine *e = wt(base);
     struct wt_session *s;
+    const struct wt_shared shared = {e->room.cache_bytes, &e->in_checkpoint, &e->upkeep_mu};
     bool syncs = sync == ENGINE_SYNC && !FAULT(base->faults, "engine.nosync");
     enum status st;
 
@@ -236,7 +206,7 @@ static enum status wt_apply(struct engine *base, const struct engine_batch *batc
     s = pool_take(&e->writers);
     TRY(ready(e, s, err));
     if (batch->ops.len > 0)
-        TRY(commit_batch(e, s, batch, syncs, err));
+        TRY(wt_session_commit(s, &shared, batch, syncs, err));
     if (syncs &&
         !batch->touches[ENGINE_LOG]) { /* nothing of it is in the log; what came before is */
         int ret = s->session->log_flush(s->session, "sync=on");

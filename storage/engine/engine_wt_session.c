@@ -120,6 +120,13 @@ static void unpin_pages(struct wt_session *s, const struct engine_batch *batch)
         (void)s->tables[ENGINE_DATA]->reset(s->tables[ENGINE_DATA]); /* its writes are done */
 }
 
+struct wt_commit {
+    const struct engine_batch *batch;
+    const atomic_bool *in_checkpoint;
+    bool syncs, is_large;
+    size_t copied_max; /* the limit for engine_editor.copied_bytes; 0: none */
+};
+
 /* One attempt at a batch. */
 struct attempt {
     struct wt_session *s;
@@ -213,7 +220,7 @@ static enum status run_downwards(struct attempt *a, const struct engine_batch *b
 }
 
 /* Runs the whole batch, or a piece of the edits in *io_edits. ST_RETRY: another writer was at the
- * same keys, and nothing happened. */
+ * same keys, and nothing happened. ST_NOTFOUND: likewise, because the batch copies too much. */
 static enum status run_batch(struct wt_session *s, const struct wt_commit *c, struct rd *io_edits,
                              bool is_repeated, struct err *err)
 {
@@ -287,13 +294,7 @@ static enum status run_until_committed(struct wt_session *s, const struct wt_com
     return st;
 }
 
-enum status wt_session_commit(struct wt_session *s, const struct wt_commit *c, struct err *err)
-{
-    return run_until_committed(s, c, NULL, err);
-}
-
-enum status wt_session_commit_edits(struct wt_session *s, const struct wt_commit *c,
-                                    struct err *err)
+static enum status commit_edits(struct wt_session *s, const struct wt_commit *c, struct err *err)
 {
     struct rd edits = rd_of(buf_bytes(&c->batch->ops));
     enum status st = ST_OK;
@@ -301,6 +302,36 @@ enum status wt_session_commit_edits(struct wt_session *s, const struct wt_commit
     ASSERT(c->batch->edits_may_lead && c->copied_max != 0); /* E14 */
     while (st == ST_OK && rd_left(&edits) > 0)
         st = run_until_committed(s, c, &edits, err);
+    return st;
+}
+
+/* E14. A small batch may replace any amount of data, which its edits copy to the past. If that is
+ * too much for one transaction, they go ahead in pieces, and the batch then finds nothing to copy.
+ * No checkpoint comes in between. */
+enum status wt_session_commit(struct wt_session *s, const struct wt_shared *shared,
+                              const struct engine_batch *batch, bool syncs, struct err *err)
+{
+    /* Replacing a row holds its intent, both versions and its past record in the cache at once. */
+    enum { LARGE_BATCH_SHARE = 8, PIECE_BYTES_MAX = 16 * 1024 * 1024 };
+    const size_t large_bytes = shared->cache_bytes / LARGE_BATCH_SHARE;
+    const size_t piece_bytes = large_bytes < PIECE_BYTES_MAX ? large_bytes : PIECE_BYTES_MAX;
+    struct wt_commit c = {.batch = batch,
+                          .in_checkpoint = shared->in_checkpoint,
+                          .syncs = syncs,
+                          .is_large = batch->touches[ENGINE_DATA] && batch->ops.len > large_bytes,
+                          .copied_max = batch->edits_may_lead ? piece_bytes + batch->ops.len : 0};
+    const struct wt_commit pieces = {batch, shared->in_checkpoint, .is_large = true,
+                                     .copied_max = piece_bytes};
+    enum status st = run_until_committed(s, &c, NULL, err);
+
+    if (st != ST_NOTFOUND)
+        return st;
+    c.copied_max = 0;
+    pthread_mutex_lock(shared->checkpoint_mu);
+    st = commit_edits(s, &pieces, err);
+    if (st == ST_OK)
+        st = run_until_committed(s, &c, NULL, err);
+    pthread_mutex_unlock(shared->checkpoint_mu);
     return st;
 }
 

@@ -48,21 +48,18 @@ static inline WT_ITEM wt_item(struct bytes b)
 /* Raises the error for a nonzero result of the library. */
 enum status wt_error(struct damage *damage, int ret, const char *what, struct err *err) MRD_CHECKED;
 
-struct wt_commit {
-    const struct engine_batch *batch;
+/* What a commit needs to know of its engine. */
+struct wt_shared {
+    size_t cache_bytes;
     const atomic_bool *in_checkpoint;
-    bool syncs, is_large;
-    size_t copied_max; /* the limit for engine_editor.copied_bytes; 0: none */
+    pthread_mutex_t *checkpoint_mu; /* no checkpoint runs while it is held */
 };
 
 /* Runs the batch as one transaction, and repeats it after a rollback. A repetition may exceed the
- * cache, and so may the first attempt at a large batch. ST_NOTFOUND, with nothing written, if its
- * edits copy too much. */
-enum status wt_session_commit(struct wt_session *s, const struct wt_commit *c,
+ * cache, and so may the first attempt at a large batch. */
+enum status wt_session_commit(struct wt_session *s, const struct wt_shared *shared,
+                              const struct engine_batch *batch, bool syncs,
                               struct err *err) MRD_CHECKED;
-/* Runs only its edits that write, and commits whenever they have copied that much. */
-enum status wt_session_commit_edits(struct wt_session *s, const struct wt_commit *c,
-                                    struct err *err) MRD_CHECKED;
 enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
                                 struct bytes to, struct err *err) MRD_CHECKED;
 

@@ -251,7 +251,7 @@ void feed_end_conversion(struct feed *f);
 /* These measure a step. They do nothing unless some tenant has a quota. */
 void meter_start(struct watch_hub *h);
 void meter_count(struct watch_hub *h, struct subscriber *s);
-/* `has_converted`: the step may have charged a conversion, so the subscribers ask for their debt. */
+/* `has_converted`: the step may have charged a conversion, so subscribers ask for their debt. */
 void meter_stop(struct watch_hub *h, bool has_converted);
 bool subscriber_is_over_quota(struct subscriber *s);
 /* Returns whether it must wait for that, or for its client. */
