@@ -86,6 +86,11 @@ struct catalog *catalog_ref(struct catalog *c)
     return c;
 }
 
+bool catalog_has_other_users(const struct catalog *c)
+{
+    return atomic_load_explicit(&((const struct snapshot *)c)->refs, memory_order_relaxed) > 1;
+}
+
 void catalog_unref(struct catalog *c)
 {
     struct snapshot *s = (struct snapshot *)c;

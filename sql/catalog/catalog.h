@@ -626,6 +626,8 @@ struct catalog_cache;
 struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory,
                                         const struct system_views *views);
 void catalog_cache_free(struct catalog_cache *c);
+/* Frees the earlier versions that nobody uses any more. */
+void catalog_cache_sweep(struct catalog_cache *c);
 /* The catalog under the lease that holds now, and that lease. A reference is returned. */
 enum status catalog_cache_current(struct catalog_cache *c, const struct txn_patience *how,
                                   struct txn_schema_lease *out_lease, struct catalog **out,

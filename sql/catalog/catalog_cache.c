@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/memory_pressure.h"
@@ -16,6 +17,10 @@ enum {
     LOAD_WAIT_MS = 200 /* for another thread's load; then each loads within its own deadline */
 };
 
+struct catalogs {
+    ARRAY_OF(struct catalog *)
+};
+
 struct catalog_cache {
     struct txn_space *space;
     const struct system_views *views;
@@ -24,6 +29,9 @@ struct catalog_cache {
     pthread_cond_t loaded;                   /* `loading` has ended */
     bool loading;                            /* a thread is reading the leased version */
     struct catalog *recent[CACHE_SNAPSHOTS]; /* most recently used first; owns a reference each */
+    /* Versions that have left `recent`, while others hold them. Otherwise each stream that follows
+     * a series of changes would load copies of its own. It owns a reference each. */
+    struct catalogs held;
 };
 
 struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_pool *memory,
@@ -43,12 +51,20 @@ struct catalog_cache *catalog_cache_new(struct txn_space *space, struct memory_p
     return c;
 }
 
+static void release_all(struct catalogs *list)
+{
+    for (size_t i = 0; i < list->n; i++)
+        catalog_unref(list->items[i]);
+    ARRAY_FINI(list);
+}
+
 void catalog_cache_free(struct catalog_cache *c)
 {
     if (c == NULL)
         return;
     for (size_t i = 0; i < CACHE_SNAPSHOTS; i++)
         catalog_unref(c->recent[i]);
+    release_all(&c->held);
     pthread_cond_destroy(&c->loaded);
     pthread_mutex_destroy(&c->mu);
     free(c);
@@ -75,48 +91,75 @@ struct catalog *catalog_cache_find(struct catalog_cache *c, tstamp from)
             break;
         }
     }
+    for (size_t i = 0; found == NULL && i < c->held.n; i++) {
+        if (c->held.items[i]->from == from)
+            found = catalog_ref(c->held.items[i]);
+    }
     pthread_mutex_unlock(&c->mu);
     return found;
 }
 
-struct catalog *catalog_cache_last(struct catalog_cache *c)
+void catalog_cache_sweep(struct catalog_cache *c)
 {
-    struct catalog *last = NULL;
+    struct catalogs unused = {0};
 
     pthread_mutex_lock(&c->mu);
-    for (size_t i = 0; i < CACHE_SNAPSHOTS && c->recent[i] != NULL; i++)
-        if (last == NULL || c->recent[i]->from > last->from)
-            last = c->recent[i];
-    if (last != NULL)
-        (void)catalog_ref(last);
+    for (size_t i = c->held.n; i-- > 0;) {
+        if (catalog_has_other_users(c->held.items[i]))
+            continue;
+        *ARRAY_PUSH(&unused) = c->held.items[i];
+        c->held.items[i] = c->held.items[--c->held.n];
+    }
     pthread_mutex_unlock(&c->mu);
-    return last;
+    release_all(&unused);
 }
 
-/* Once the newest version has been read anew, the earlier ones alone keep dropped objects in memory.
- * Moves them to out, and returns their number. */
-static size_t evict_outdated_locked(struct catalog_cache *c, struct catalog **out)
+static struct catalog *newer_within(struct catalog *best, struct catalog *other, tstamp t)
+{
+    return other != NULL && other->from <= t && (best == NULL || other->from > best->from) ? other
+                                                                                           : best;
+}
+
+/* Returns a reference to the newest version at or before t, or NULL. */
+static struct catalog *find_before(struct catalog_cache *c, tstamp t)
+{
+    struct catalog *best = NULL;
+
+    pthread_mutex_lock(&c->mu);
+    for (size_t i = 0; i < CACHE_SNAPSHOTS; i++)
+        best = newer_within(best, c->recent[i], t);
+    for (size_t i = 0; t != TSTAMP_MAX && i < c->held.n; i++)
+        best = newer_within(best, c->held.items[i], t);
+    if (best != NULL)
+        (void)catalog_ref(best);
+    pthread_mutex_unlock(&c->mu);
+    return best;
+}
+
+struct catalog *catalog_cache_last(struct catalog_cache *c)
+{
+    return find_before(c, TSTAMP_MAX);
+}
+
+/* Once the newest version has been read anew, the earlier ones alone keep dropped objects in memory. */
+static void evict_outdated_locked(struct catalog_cache *c)
 {
     const struct catalog *snap = c->recent[0];
-    size_t n = 0;
 
     for (size_t i = 1; i < CACHE_SNAPSHOTS && c->recent[i] != NULL; i++) {
         if (c->recent[i]->from >= snap->from || catalog_shares_objects(c->recent[i], snap))
-            return 0;
+            return;
     }
     for (size_t i = 1; i < CACHE_SNAPSHOTS && c->recent[i] != NULL; i++) {
-        out[n++] = c->recent[i];
+        *ARRAY_PUSH(&c->held) = c->recent[i];
         c->recent[i] = NULL;
     }
-    return n;
 }
 
 static void remember(struct catalog_cache *c, struct catalog *snap)
 {
     size_t at = CACHE_SNAPSHOTS - 1;
     bool newest;
-    struct catalog *old, *outdated[CACHE_SNAPSHOTS];
-    size_t n_outdated;
 
     pthread_mutex_lock(&c->mu);
     /* Reads of the past do not push out the version that the next one is made from. */
@@ -124,20 +167,20 @@ static void remember(struct catalog_cache *c, struct catalog *snap)
     for (size_t i = 0; newest && i < at; i++)
         newest = c->recent[at]->from > c->recent[i]->from;
     at -= newest;
-    old = c->recent[at];
+    if (c->recent[at] != NULL)
+        *ARRAY_PUSH(&c->held) = c->recent[at];
     touch_locked(c, at);
     c->recent[0] = catalog_ref(snap);
-    n_outdated = evict_outdated_locked(c, outdated);
+    evict_outdated_locked(c);
     pthread_mutex_unlock(&c->mu);
-    catalog_unref(old);
-    for (size_t i = 0; i < n_outdated; i++)
-        catalog_unref(outdated[i]);
+    catalog_cache_sweep(c);
 }
 
-static enum status read_version(struct catalog_cache *c, struct txn *t, struct catalog **out,
-                                struct err *err)
+/* `at` is the transaction's timestamp or version; 0 is now. */
+static enum status read_version(struct catalog_cache *c, struct txn *t, tstamp at,
+                                struct catalog **out, struct err *err)
 {
-    struct catalog *known = catalog_cache_last(c);
+    struct catalog *known = find_before(c, at != 0 ? at : TSTAMP_MAX);
     bool in_background = !memory_pool_is_attached();
     enum status st;
 
@@ -165,7 +208,7 @@ static enum status load_at(struct catalog_cache *c, tstamp t, const struct txn_p
         opts.cancel = how->cancel;
     }
     TRY(txn_begin(c->space, &opts, &txn, err));
-    TRY(read_version(c, txn, &snap, err));
+    TRY(read_version(c, txn, t, &snap, err));
     TRY(txn_answer(txn, err));
     *out = catalog_ref(snap);
 out:
@@ -294,7 +337,7 @@ enum status catalog_cache_as_of(struct catalog_cache *c, tstamp t, const struct 
     /* One object per version, so that plans made for it are found again; and whoever reads the past again and again reads one row. */
     snap = catalog_cache_find(c, from);
     if (snap == NULL) {
-        TRY(read_version(c, txn, &snap, err));
+        TRY(read_version(c, txn, from, &snap, err));
         remember(c, snap);
     }
     st = txn_answer(txn, err);

@@ -35,6 +35,8 @@ enum status catalog_edited(struct catalog *base, const struct catalog_edit *edit
                            struct err *err) MRD_CHECKED;
 /* So much of what it shares with earlier versions is of no use any more that it is better read anew. */
 bool catalog_is_worn(const struct catalog *c);
+/* Does anybody but the caller have a reference? */
+bool catalog_has_other_users(const struct catalog *c);
 /* Do two versions keep their objects in the same memory? */
 bool catalog_shares_objects(const struct catalog *a, const struct catalog *b);
 struct bytes catalog_mark_row(const struct catalog *c);

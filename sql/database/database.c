@@ -193,6 +193,7 @@ int64_t sql_database_lock_round(struct sql_database *db)
 int64_t sql_database_quota_round(struct sql_database *db, const bool *stop)
 {
     eviction_round(db);
+    catalog_cache_sweep(db->cache);
     dump_protection_round(db->dumps, stop);
     return quotas_round(db->quotas, stop);
 }
