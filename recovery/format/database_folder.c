@@ -52,6 +52,9 @@ struct choice {
     const char *folder; /* the best so far, or NULL */
     tstamp reach;       /* its newest time; 0 if it does not cover the time that is wanted */
     bool ambiguous;     /* several other clusters have one */
+    /* The newest of the folders whose database is not known, because no manifest can be read. */
+    const char *doubt;
+    tstamp doubt_reach;
 };
 
 static tstamp reach_of(const struct backup_listing *l, tstamp t, struct arena *mem)
@@ -60,29 +63,55 @@ static tstamp reach_of(const struct backup_listing *l, tstamp t, struct arena *m
 
     if (t != BACKUP_NEWEST && backup_chain_at(l, t, mem, &chain, NULL) != ST_OK)
         return 0;
+    /* A gap before the newest backup is an error to report, not a reason to take an older one. */
+    if (t == BACKUP_NEWEST && l->n_entries > 0)
+        return l->entries[l->n_entries - 1].to;
     return l->n_intervals > 0 ? l->intervals[l->n_intervals - 1].to : 0;
 }
 
-/* A folder whose manifest cannot be read must not keep other databases from being restored. */
-static enum status has_name(const struct choice *c, const struct backup_folder *folder,
-                            const struct backup_listing *l, bool *out, struct err *err)
+static enum status names_database(const struct choice *c, const struct backup_folder *folder,
+                                  const struct backup_entry *entry, bool *out, struct err *err)
 {
     const char *name = NULL;
     struct backup_manifest m;
     struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    st = backup_manifest_load(folder, entry->name, &mem, &m, err);
+    if (st == ST_OK)
+        name = backup_manifest_property(&m, BACKUP_PROPERTY_DATABASE);
+    *out = name != NULL && strcmp(name, c->search->name) == 0;
+    arena_fini(&mem);
+    return st;
+}
+
+/* If the manifest for the time cannot be read, the first or an earlier one tells whose folder it
+ * is. One that stays unknown must not keep other databases from being restored. */
+static enum status has_name(struct choice *c, const struct backup_folder *folder,
+                            const struct backup_listing *l, bool *out, struct err *err)
+{
+    tstamp reach;
     size_t i = 0;
     enum status st;
 
     while (i + 1 < l->n_entries &&
            (c->search->t == BACKUP_NEWEST || l->entries[i].to < c->search->t))
         i++;
-    arena_init(&mem, 0);
-    st = backup_manifest_load(folder, l->entries[i].name, &mem, &m, err);
-    if (st == ST_OK)
-        name = backup_manifest_property(&m, BACKUP_PROPERTY_DATABASE);
-    *out = name != NULL && strcmp(name, c->search->name) == 0;
-    arena_fini(&mem);
-    return st == ST_RETRY ? st : ST_OK;
+    st = names_database(c, folder, &l->entries[i], out, err);
+    if (st != ST_OK && st != ST_RETRY && i > 0)
+        st = names_database(c, folder, &l->entries[i - 1], out, err);
+    if (st != ST_OK && st != ST_RETRY && i > 1)
+        st = names_database(c, folder, &l->entries[0], out, err);
+    if (st == ST_OK || st == ST_RETRY)
+        return st;
+    reach = reach_of(l, c->search->t, c->mem);
+    if (reach > c->doubt_reach) {
+        c->doubt_reach = reach;
+        c->doubt = arena_printf(c->mem, "folder %s may hold this database, but cannot be read: %s",
+                                folder->cluster_id, err->msg);
+    }
+    return ST_OK;
 }
 
 static void offer(struct choice *c, const char *folder, tstamp reach)
@@ -175,16 +204,20 @@ enum status database_folder_choose(struct backup_folder *io_own,
         if (database_folder_id(names[i]) != 0)
             TRY(consider(&c, &folder, err));
     }
+    if (search->out_doubt != NULL)
+        *search->out_doubt = (struct folder_doubt){c.doubt, c.doubt_reach};
     if (c.folder == NULL && search->or_cluster) {
         st = backup_choose_source(io_own, search->cluster, mem, err);
         if (st == ST_OK ? database_folder_id(io_own->cluster_id) == 0
                         : strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
             return st;
     }
-    if (c.folder == NULL)
-        return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
-                       "destination \"%s\" holds no backup of database \"%s\"",
-                       destination_name(folder.destination), search->name);
+    if (c.folder == NULL) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
+                      "destination \"%s\" holds no backup of database \"%s\"",
+                      destination_name(folder.destination), search->name);
+        return c.doubt != NULL ? err_detail(err, "The %s.", c.doubt) : ST_REJECT;
+    }
     if (search->or_cluster)
         TRY(add_cluster(&c, *io_own, err));
     if (c.ambiguous) {

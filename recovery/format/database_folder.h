@@ -25,6 +25,12 @@ const char *database_folder_cluster(const char *folder, struct arena *mem);
 /* Raises 0A000 for a statement that needs the backups of a whole cluster. */
 enum status database_folder_refuse(const struct destination *d, struct err *err);
 
+/* The newest folder that might have been chosen if it could be read. */
+struct folder_doubt {
+    const char *text; /* or NULL */
+    tstamp reach;
+};
+
 struct database_search {
     const char *name;    /* of the database, at the time that is restored */
     const uint32_t *ids; /* that it has or had in this cluster; they go before the name */
@@ -34,6 +40,7 @@ struct database_search {
     const char *cluster; /* a prefix of the source's id, or the name of a folder; or NULL */
     tstamp t;            /* or BACKUP_NEWEST */
     bool or_cluster;     /* the backups of a whole cluster will do as well */
+    struct folder_doubt *out_doubt; /* may be NULL */
 };
 
 /* Changes this cluster's folder to the one with the newest backup of the database, or with one that

@@ -93,6 +93,23 @@ static bool may_take(void *db, const struct job *job)
     return may;
 }
 
+/* An owner's code may run for ever, also after its database was dropped. */
+static bool has_lost_database(void *arg, const struct job *job)
+{
+    struct catalog *all = catalog_cache_last(((struct sql_database *)arg)->cache);
+    struct restore_spec r;
+    struct arena mem;
+    bool is_lost;
+
+    arena_init(&mem, 0);
+    is_lost = all != NULL && restore_spec_decode(job->args, &mem, &r, NULL) == ST_OK &&
+              r.kind != RESTORE_DATABASE && r.database != CATALOG_THE_DATABASE &&
+              catalog_object_by_id(all, r.database) == NULL;
+    arena_fini(&mem);
+    catalog_unref(all);
+    return is_lost;
+}
+
 /* The job drops whatever has its name, and release 0.2.0 let users create such a database. */
 static enum status check_staging_name(struct sql_database *db, uint64_t job, struct err *err)
 {
@@ -144,14 +161,16 @@ out:
 }
 
 /* A later backup that cannot be read must not keep an earlier one from being restored. */
-static enum status look_at_newest_backup(struct restore_run *run, bool is_foreign,
-                                         const struct txn_patience *how, struct err *err)
+static enum status look_at_newest_backup(struct restore_run *run, const char *folder,
+                                         bool is_foreign, const struct txn_patience *how,
+                                         struct err *err)
 {
     struct restore_spec newest = run->request;
     struct restore_source *source = NULL;
     enum status st;
 
     newest.ts = BACKUP_NEWEST;
+    newest.cluster_id = folder;
     st = open_as_it_was(run->db, &newest, how, &source, err);
     if (st == ST_OK && source->ts > run->request.ts) {
         st = later_positions_from(&run->later, source, err);
@@ -166,6 +185,24 @@ static enum status look_at_newest_backup(struct restore_run *run, bool is_foreig
     return job_task_check(run->task, err);
 }
 
+/* Returns the folder with the same cluster's newest backup of the database, which may be one of its
+ * own or the cluster's. An owner must not learn of another tenant's that had the name. */
+static const char *newest_folder(struct restore_run *run, struct backup_folder folder)
+{
+    const struct restore_spec *r = &run->request;
+    const struct object *database = catalog_object_by_id(run->source->all, r->source_database);
+    const struct database_search search = {
+        .name = database != NULL ? database->name : CATALOG_DATABASE_NAME,
+        .cluster = database_folder_cluster(r->cluster_id, &run->mem),
+        .t = BACKUP_NEWEST,
+        .or_cluster = true};
+    struct err why;
+
+    return r->role == 0 && database_folder_choose(&folder, &search, &run->mem, &why) == ST_OK
+               ? folder.cluster_id
+               : r->cluster_id;
+}
+
 /* The cluster that this one was restored from has the same ids, but it may have gone on beyond the
  * restored time, which the history here does not show. */
 static enum status look_at_backups(struct restore_run *run, const struct txn_patience *how,
@@ -174,6 +211,7 @@ static enum status look_at_backups(struct restore_run *run, const struct txn_pat
     const struct restore_spec *r = &run->request;
     struct backup_folder own;
     bool is_foreign, is_needed = false;
+    const char *other;
     enum status st;
 
     TRY(backups_own_folder(run->db->opts.backups, r->destination, how->cancel, &run->mem, &own,
@@ -182,8 +220,12 @@ static enum status look_at_backups(struct restore_run *run, const struct txn_pat
     for (const struct later_position *p = run->later.items; p < run->later.items + run->later.n;
          p++)
         is_needed |= is_foreign || (p->is_restored && !p->is_complete);
-    if (is_needed)
-        st = look_at_newest_backup(run, is_foreign, how, err);
+    if (!is_needed)
+        return ST_OK;
+    TRY(look_at_newest_backup(run, r->cluster_id, is_foreign, how, err));
+    other = newest_folder(run, own);
+    if (strcmp(other, r->cluster_id) != 0)
+        st = look_at_newest_backup(run, other, is_foreign, how, err);
 out:
     return st;
 }
@@ -359,6 +401,7 @@ void table_restore_register(struct sql_database *db)
                                                     .run = run_attempt,
                                                     .end = end_job,
                                                     .may_take = may_take,
+                                                    .has_lost_target = has_lost_database,
                                                     .changes_data = true});
     restore_piece_register(db);
 }

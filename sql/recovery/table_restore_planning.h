@@ -6,6 +6,7 @@
 #ifndef MRD_SQL_TABLE_RESTORE_PLANNING_H
 #define MRD_SQL_TABLE_RESTORE_PLANNING_H
 
+#include "recovery/format/database_folder.h"
 #include "sql/recovery/table_restore.h"
 
 struct planning {
@@ -21,7 +22,8 @@ struct planning {
     struct catalog *now;     /* of the session's database; a reference */
     struct search_path path; /* the session's, without its check of today's privileges */
     struct restore_source *source;
-    struct catalog *then;  /* the source's catalog of the database; a reference */
+    struct folder_doubt doubt; /* of the last search for its folder */
+    struct catalog *then;      /* the source's catalog of the database; a reference */
     const char *tried;     /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
     const char **warnings; /* that the client has got */
     size_t n_warnings;

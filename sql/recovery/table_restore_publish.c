@@ -326,19 +326,57 @@ static int round_of(const struct catalog *then, const struct dependent *d)
     return depth;
 }
 
+static bool references_above(const struct catalog *then, const struct table *t,
+                             const struct table *partition)
+{
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        for (const struct table *above = partition; k->foreign != NULL && above != NULL;
+             above = partition_parent(then, above)) {
+            if (above->id == k->foreign->parent)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* An attached partition gets its table's foreign keys, so the partitions that those refer to are
+ * attached before it. */
+static enum status add_in_order(struct restore_run *run, struct dependents all, size_t at,
+                                bool *is_added, struct err *err)
+{
+    const struct dependent *d = &all.items[at];
+    enum status st;
+
+    if (is_added[at])
+        return ST_OK;
+    is_added[at] = true;
+    for (size_t i = 0; d->kind == DEPENDENT_ATTACHMENT && i < all.n; i++) {
+        const struct dependent *other = &all.items[i];
+
+        if (other->kind == DEPENDENT_ATTACHMENT && other->object != d->object &&
+            references_above(run->then, d->object->table, other->object->table))
+            TRY(add_in_order(run, all, i, is_added, err));
+    }
+    st = add_part(run, d, err);
+out:
+    return st;
+}
+
 static enum status add_dependents(struct restore_run *run, struct err *err)
 {
     struct catalog *now = NULL;
     struct dependents all;
+    bool *is_added;
     enum status st;
 
     TRY(session_catalog(run->session, err));
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, run->then, now, &run->mem);
+    is_added = arena_zalloc(&run->mem, all.n + 1);
     for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
         for (size_t i = 0; i < all.n; i++) {
             if (round_of(run->then, &all.items[i]) == round)
-                TRY(add_part(run, &all.items[i], err));
+                TRY(add_in_order(run, all, i, is_added, err));
         }
     }
     /* Some were lost after the job began. The statement passes on only the new warnings. */

@@ -80,6 +80,7 @@ static enum status choose_folder(struct planning *p, const char *former, struct 
     if (p->limited)
         TRY(restore_require_keys(&own, err));
     source = own;
+    search.out_doubt = &p->doubt;
     search.cluster = former != NULL ? former : search.cluster;
     source.cluster_id = former != NULL ? former : own.cluster_id;
     if (r->latest) /* only a lost cluster has salvaged versions */
@@ -554,6 +555,7 @@ static enum status mention_former_cluster(struct planning *p, enum status st, st
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
+    const bool is_newest = r->ts == BACKUP_NEWEST;
     struct restore_status former;
     enum status st;
 
@@ -565,13 +567,16 @@ enum status planning_open_source(struct planning *p, struct err *err)
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
         TRY(find_former_cluster(p, &former, err));
         warn_of_abandoned_branch(p, former.source);
-    } else if (r->ts == BACKUP_NEWEST) {
+    } else if (is_newest) {
         TRY(open_newest_backups(p, err));
     } else if (r->cluster_id != NULL) {
         TRY(open_any_backups(p, err));
     } else {
         TRY(mention_former_cluster(p, open_any_backups(p, err), err));
     }
+    if (is_newest && p->doubt.reach > p->source->ts)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING", "a newer backup is passed over: %s",
+                       p->doubt.text);
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all, r->ts);
     if (r->source_database == 0)

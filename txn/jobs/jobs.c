@@ -215,7 +215,7 @@ static bool works_in_vain(const struct job_task *task, const struct job *job)
 {
     int64_t due = atomic_load(&task->step_due_mono);
 
-    return task->kind->has_lost_target != NULL && due != 0 && due < mono_now() &&
+    return task->kind->has_lost_target != NULL && due < mono_now() &&
            task->kind->has_lost_target(task->kind->arg, job);
 }
 

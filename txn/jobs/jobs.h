@@ -121,7 +121,7 @@ struct job_kind {
     bool (*may_take)(void *arg, const struct job *job);
     /* Whether the job may start until twice `tasks_max` are running. NULL: none may. */
     bool (*uses_reserve)(const struct job *job);
-    /* Whether what the job works on is gone. The runner asks this while a step is overdue, and
+    /* Whether what the job works on is gone. The runner asks this unless a step has time left, and
      * then stops the task, so that the next one finds out. It must not block. May be NULL. */
     bool (*has_lost_target)(void *arg, const struct job *job);
     const char *wanted_what; /* of such a job */

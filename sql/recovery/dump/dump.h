@@ -51,6 +51,7 @@ struct dump_options {
     bool omit_privileges; /* objects keep those of a new one */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
+    bool attaches_later; /* so all foreign keys to its partitioned table are left out until then */
     /* Otherwise a domain's default and checks are added later only if the order of ids asks it. */
     bool postpones_domain_parts;
     bool rows_follow;    /* a populated materialized view is created empty, but readable */

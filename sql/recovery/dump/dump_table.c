@@ -669,10 +669,24 @@ void dump_attach(const struct dumper *d, const struct object *o)
                   dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
 }
 
+static bool has_printed_partition(const struct dumper *d, uint32_t table)
+{
+    const struct partitioning *p = catalog_table_by_id(d->catalog, table)->partitioning;
+
+    for (size_t i = 0; p != NULL && i < p->n; i++) {
+        if (dump_is_printed(d, p->items[i].table) || has_printed_partition(d, p->items[i].table))
+            return true;
+    }
+    return false;
+}
+
 /* Once the partition stands alone, the table above it lacks the rows that the key refers to. */
 static bool refers_to_former_tree(const struct dumper *d, const struct table *t,
                                   const struct foreign_key *key)
 {
+    if (d->o->detach_partitions && d->o->attaches_later && !dump_is_printed(d, key->parent) &&
+        has_printed_partition(d, key->parent))
+        return true;
     while (t != NULL && t->id != key->parent)
         t = partition_parent(d->catalog, t);
     return t != NULL && d->o->detach_partitions && !dump_is_printed(d, t->id);

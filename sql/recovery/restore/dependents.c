@@ -555,8 +555,8 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
-/* The script leaves out a partition's own key to a table above it, which holds only once the
- * partition is attached. */
+/* The script leaves out a restored table's key to a table above a restored partition, which holds
+ * only once the partition is attached. */
 static void add_own_key(struct search *s, const struct ref_link *l)
 {
     const struct constraint *k = &l->from->table->constraints[l->ref->at];
@@ -587,7 +587,8 @@ static void add_keys_to_ancestors(struct search *s, const struct table *partitio
             if (l->ref->part != PART_CONSTRAINT || l->from->table == NULL ||
                 l->from->table->constraints[l->ref->at].foreign == NULL)
                 continue;
-            if (l->from->table == partition)
+            if (l->from->table == partition ||
+                (s->r->dependents && restore_spec_has(s->r, l->from->id)))
                 add_own_key(s, l);
             else
                 add_referrer(s, l);
