@@ -328,13 +328,36 @@ out:
     return st;
 }
 
+static size_t temp_definition_bytes(const struct catalog *c)
+{
+    size_t bytes = 0;
+
+    for (size_t i = c->n_objects; i-- > 0 && catalog_is_temp(c->objects[i].id);)
+        bytes += c->objects[i].row_size;
+    return bytes;
+}
+
+/* They stay in the node's memory while the session is idle, and in several copies. */
+static enum status check_definitions(const struct session *s, size_t bytes_before, struct err *err)
+{
+    enum { BUDGET_PARTS = 4 };
+    const size_t bytes = temp_definition_bytes(s->catalog), max = s->pool.budget / BUDGET_PARTS;
+
+    if (bytes <= bytes_before || bytes <= max || max == 0)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                  "the definitions of temporary objects would exceed the limit of %zu bytes", max);
+    return err == NULL ? ST_REJECT : err_hint(err, "Drop some, or use DISCARD TEMP.");
+}
+
 static enum status change(struct session *s, struct ddl_env *env, const struct stmt *stmt,
                           struct err *err)
 {
-    size_t n;
+    size_t n, bytes_before;
     enum status st = ST_OK;
 
     TRY(open_store(s, err));
+    bytes_before = temp_definition_bytes(s->catalog);
     if (count_temp(s, stmt, &n) <
         n) /* what it needed was dropped just now, and the name means another one */
         return err_set(
@@ -350,6 +373,7 @@ static enum status change(struct session *s, struct ddl_env *env, const struct s
     if (!*env->changed)
         return ST_OK;
     TRY(show_temp(s, err));
+    TRY(check_definitions(s, bytes_before, err));
     note_on_commit(s, stmt);
 out:
     return st;
