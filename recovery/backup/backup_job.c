@@ -333,6 +333,13 @@ out:
     return st;
 }
 
+/* The mistake of a database's owner is no reason to alert the operator. */
+static bool is_bad_time(const struct attempt *a, const struct err *why)
+{
+    return a->args.order.database != 0 && a->args.order.as_of != 0 &&
+           strcmp(why->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+}
+
 static enum status run(void *arg, struct job_task *task, struct err *err)
 {
     struct attempt a = {.b = arg, .task = task, .plan = decode_plan(job_task_checkpoint(task))};
@@ -348,7 +355,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
                   a.args.order.destination, backup_kind_name(result.kind), (long long)result.from,
                   (long long)result.to, (unsigned long long)result.totals.n_files,
                   (unsigned long long)result.totals.size);
-    } else if (st == ST_REJECT && job_task_check(task, NULL) == ST_OK) {
+    } else if (st == ST_REJECT && job_task_check(task, NULL) == ST_OK && !is_bad_time(&a, err)) {
         metric_add(a.b->m.failures, 1);
         log_event(a.b->o.log, LOG_ERROR, "backup.failed",
                   "destination=\"%s\" job=%llu error=\"%s\"", a.args.order.destination,

@@ -555,7 +555,7 @@ static enum status mention_former_cluster(struct planning *p, enum status st, st
 enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
-    const bool is_newest = r->ts == BACKUP_NEWEST;
+    const bool is_newest = r->ts == BACKUP_NEWEST, names_cluster = r->cluster_id != NULL;
     struct restore_status former;
     enum status st;
 
@@ -569,7 +569,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
         warn_of_abandoned_branch(p, former.source);
     } else if (is_newest) {
         TRY(open_newest_backups(p, err));
-    } else if (r->cluster_id != NULL) {
+    } else if (names_cluster) {
         TRY(open_any_backups(p, err));
     } else {
         TRY(mention_former_cluster(p, open_any_backups(p, err), err));
@@ -577,6 +577,10 @@ enum status planning_open_source(struct planning *p, struct err *err)
     if (is_newest && p->doubt.reach > p->source->ts)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "a newer backup is passed over: %s",
                        p->doubt.text);
+    if (!r->same_cluster && !names_cluster && r->kind == RESTORE_REPLACE)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "the rows come from the backups of another cluster, %s",
+                       database_folder_cluster(r->cluster_id, &p->mem));
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all, r->ts);
     if (r->source_database == 0)
