@@ -132,8 +132,7 @@ static bool runs_code(const struct copy *c)
     return runs;
 }
 
-/* Rows of pg_unowned count for no role's quota, and a role that restores its own data could not
- * read them. */
+/* Rows of pg_unowned count for no role's quota, so an owner could pile them up. */
 static enum status withhold_rows(const struct copy *c, const char *why, struct err *err)
 {
     struct restore_run *run = c->run;
@@ -147,7 +146,7 @@ static enum status withhold_rows(const struct copy *c, const char *why, struct e
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                   "must be superuser to copy table %s, because %s",
                   names_show_full(run->then, c->was, &run->mem), why);
-    return err_hint(err, "The copy would belong to " ROLES_UNOWNED ".");
+    return err_hint(err, "The copy would belong to " ROLES_UNOWNED ", outside its owner's quota.");
 }
 
 /* The former owner chose the code, and may still replace its functions. `why` is set for
@@ -162,7 +161,8 @@ static enum status give_to(const struct copy *c, const char *owner, const char *
         owner = ROLES_UNOWNED;
         why = "it runs code of its former owner";
     }
-    if (why != NULL && run->request.role != 0)
+    if (why != NULL && run->request.role != 0 &&
+        quotas_limit_storage(run->db->quotas, c->was->owner))
         return withhold_rows(c, why, err);
     warn(c, why != NULL ? arena_printf(&run->mem, "belongs to %s, because %s", owner, why)
                         : arena_printf(&run->mem, "belongs to today's owner, %s", owner));

@@ -337,6 +337,19 @@ bool quotas_limit_any(const struct quotas *q)
     return atomic_load_explicit(&q->any_limit, memory_order_relaxed);
 }
 
+bool quotas_limit_storage(struct quotas *q, uint32_t tenant)
+{
+    struct tenant *t;
+    bool is_limited;
+
+    quotas_refresh(q);
+    pthread_mutex_lock(&q->mu);
+    t = quotas_find_locked(q, tenant);
+    is_limited = t != NULL && t->limits[QUOTA_STORAGE] != QUOTA_UNLIMITED;
+    pthread_mutex_unlock(&q->mu);
+    return is_limited;
+}
+
 struct payer tenancy_payer(const struct tenancy *t)
 {
     if (t->tenants[0] == NULL)

@@ -35,6 +35,7 @@ bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out);
 
 /* Returns whether some tenant of the cluster has a quota. */
 bool quotas_limit_any(const struct quotas *q);
+bool quotas_limit_storage(struct quotas *q, uint32_t tenant);
 
 /* What an open transaction has loaded for one tenant. */
 struct load_charge {
