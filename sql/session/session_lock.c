@@ -10,6 +10,7 @@
 #include "sql/services/locks/advisory.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
+#include "txn/gateway/row_locks.h"
 
 enum { CLOSE_NS = NS_PER_S }; /* who closes waits no longer to be rid of a lock; the node goes on */
 
@@ -74,16 +75,16 @@ static enum status locking_txn(struct session *s, struct txn **out, struct err *
     enum status st = ST_OK;
 
     *out = s->txn;
-    if (s->txn != NULL && s->mode == TXN_READ_WRITE && !s->never_writes)
-        return ST_OK;
-    if (s->locks->beside == NULL)
-        st = txn_begin(s->db->opts.space, &opts, &s->locks->beside, err);
-    if (s->locks->beside != NULL) {
+    if (s->txn == NULL || s->mode != TXN_READ_WRITE || s->never_writes) {
+        if (s->locks->beside == NULL)
+            TRY(txn_begin(s->db->opts.space, &opts, &s->locks->beside, err));
         txn_set_deadline(s->locks->beside, session_deadline(s));
-        s->locks->shown.beside = txn_id_of(s->locks->beside);
-        activity_set_advisory(s->activity, &s->locks->shown);
+        *out = s->locks->beside;
+        s->locks->shown.beside = txn_id_of(*out);
     }
-    *out = s->locks->beside;
+    s->locks->shown.locking = txn_lock_id_of(*out);
+    activity_set_advisory(s->activity, &s->locks->shown);
+out:
     return st;
 }
 
@@ -171,6 +172,13 @@ static void show_request(void *arg, struct txn_id requester)
     activity_set_advisory(s->activity, &s->locks->shown);
 }
 
+static bool is_open(void *arg, struct txn_id holder)
+{
+    const struct session *s = arg;
+
+    return activities_may_have_txn(s->db->activities, holder);
+}
+
 static void show_holder(struct session *s, uint32_t holder)
 {
     s->locks->shown.holder = holder;
@@ -199,6 +207,7 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
     struct advisory_wait how = {.patience = session_patience(s),
                                 .lock_timeout_ns = session_lock_timeout(s),
                                 .never = !wait,
+                                .is_open = is_open,
                                 .on_request = show_request,
                                 .on_held = wait ? check_deadlock : NULL,
                                 .holder = &s->locks->shown.holder,
@@ -374,6 +383,10 @@ void session_end_txn_locks(struct session *s)
             if (l->items[i].for_txn)
                 drop(l, &l->items[i]);
         let_released_go(s);
+    }
+    if (l->shown.locking.start != 0) {
+        l->shown.locking = (struct txn_id){0};
+        activity_set_advisory(s->activity, &l->shown);
     }
     txn_free(l->beside);
     l->beside = NULL;

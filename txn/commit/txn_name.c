@@ -23,6 +23,11 @@ struct txn_id txn_id_of(const struct txn *t)
     return t->id;
 }
 
+struct txn_id txn_lock_id_of(const struct txn *t)
+{
+    return t->ref.id;
+}
+
 enum status txn_name(struct txn *t, struct txn_id *out, struct err *err)
 {
     bool is_new = !t->named;

@@ -14,6 +14,9 @@ bool txn_has_lock_terms(const struct txn *t);
  * that follow it. */
 bool txn_can_await(const struct txn *t);
 
+/* Returns the id by which leaders name the holder of its locks. Unlike txn_id_of(), it stays. */
+struct txn_id txn_lock_id_of(const struct txn *t);
+
 /* Like txn_lock_key(), for a key that is never written, and txn_unlock_since() may release it. */
 enum status txn_lock_name(struct txn *t, struct bytes key, enum txn_lock lock,
                           struct err *err) MRD_CHECKED;

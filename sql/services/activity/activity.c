@@ -11,6 +11,7 @@
 #include "sql/services/activity/lock_holders.h"
 #include "sql/services/activity/trace_store.h"
 #include "sql/types/utf8.h"
+#include "txn/core/idmap.h"
 
 enum { NODE_STEP = 1000000, NODES_APART = 2147 };
 
@@ -198,9 +199,8 @@ void activity_set_advisory(struct activity *a, const struct activity_advisory *n
 static bool is_wanted(const struct activity *a, const struct activity_question *q)
 {
     return (q->id == 0 || q->id == a->o.id) && (!a->o.is_proxy || a->txn.start != 0) &&
-           (q->txn.start == 0 ||
-            (q->txn.start == a->txn.start && q->txn.counter == a->txn.counter &&
-             q->txn.gateway == a->txn.gateway));
+           (q->txn.start == 0 || txn_id_eq(q->txn, a->txn) ||
+            txn_id_eq(q->txn, a->advisory.requester) || txn_id_eq(q->txn, a->advisory.locking));
 }
 
 /* A client's bytes are recorded before anything has checked them. */

@@ -97,6 +97,7 @@ struct activity_advisory {
     uint32_t holder;         /* a session for whose session-level lock it waits */
     struct txn_id requester; /* the transaction that is requesting a lock for it */
     struct txn_id beside;    /* the one that has the locks of its read-only transaction */
+    struct txn_id locking;   /* whichever has locked points, by its lock id; not in views */
     struct func_lock wanted; /* the lock that `holder` has */
 };
 void activity_set_advisory(struct activity *a, const struct activity_advisory *now);
@@ -153,6 +154,8 @@ void activities_ask(struct activities *as, node_id node, const struct activity_q
 /* Asks the node that a session with this number is on, whichever it may be. */
 void activities_ask_of(struct activities *as, const struct activity_question *q, struct arena *mem,
                        struct activity_view *out);
+/* Asks the transaction's gateway. Returns false if that answers that no session has it. */
+bool activities_may_have_txn(struct activities *as, struct txn_id id);
 /* Whose transaction it is; NULL: none of a session. */
 const struct activity_session *activity_of_txn(const struct activity_view *v, struct txn_id id);
 /* Returns NULL if the view has no such session. */

@@ -355,6 +355,18 @@ void activities_ask_of(struct activities *as, const struct activity_question *q,
     ask(as, 0, q->id, q, mem, out);
 }
 
+bool activities_may_have_txn(struct activities *as, struct txn_id id)
+{
+    const struct activity_question q = {.what = ACTIVITY_SESSIONS, .txn = id};
+    struct activity_view v;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    ask(as, id.gateway, 0, &q, &mem, &v);
+    arena_fini(&mem);
+    return v.n_sessions > 0 || v.n_silent > 0;
+}
+
 const struct activity_session *activity_of_id(const struct activity_view *v, uint32_t id)
 {
     const struct activity_session wanted = {.id = id};

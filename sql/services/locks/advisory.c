@@ -15,6 +15,7 @@
 #include "sql/limits.h"
 #include "txn/admin/shown.h"
 #include "txn/admin/version.h"
+#include "txn/core/conflict.h"
 #include "txn/core/idmap.h"
 #include "txn/gateway/row_locks.h"
 #include "txn/run.h"
@@ -24,6 +25,7 @@ enum {
     ROW_FORMAT = 1,
     TRIES = 50,
     TRY_NS = NS_PER_MS, /* who does not want to wait waits so long for others' transactions */
+    RELEASE_S = 2,      /* and so long for the locks of those that have ended */
     NAP_MIN_NS = 2 * NS_PER_MS,
     NAP_MAX_NS = 50 * NS_PER_MS
 };
@@ -453,24 +455,40 @@ static enum status nap(struct waiting *w, const struct advisory_wait *how, struc
     return limit_time(&env, err);
 }
 
+/* A transaction does not wait for its locks to be released, so its client may be ahead of the
+ * message. Such a lock is free already, as is one for which the leader names no holder. */
+static bool is_held_by_open_txn(const struct advisory_wait *how, const struct err *refusal)
+{
+    struct conflict c;
+
+    return how->is_open == NULL ||
+           (conflict_read(refusal->detail, &c) && c.by.start != 0 && how->is_open(how->arg, c.by));
+}
+
 /* *out_got false: somebody else's transaction has it, and `how` says not to wait. */
 static enum status lock_one(struct txn *t, const struct func_lock *lock, uint32_t database,
                             const struct advisory_wait *how, bool *out_got, struct err *err)
 {
+    const int64_t until_mono = mono_now() + RELEASE_S * (int64_t)NS_PER_S;
     struct buf key = {0};
     struct err why;
     enum status st;
+    bool is_refused;
 
     put_lock(&key, POINTS, lock);
     if (database != 0)
         key_put_int(&key, database, KEY_ASC);
     txn_set_lock_timeout(t, how->never ? TRY_NS : how->lock_timeout_ns);
-    st = txn_lock_name(t, buf_bytes(&key), lock->shared ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE,
-                       &why);
+    do {
+        st = txn_lock_name(t, buf_bytes(&key), lock->shared ? TXN_LOCK_SHARED : TXN_LOCK_EXCLUSIVE,
+                           &why);
+        is_refused =
+            how->never && st == ST_REJECT && strcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0;
+    } while (is_refused && !is_held_by_open_txn(how, &why) && mono_now() < until_mono);
     txn_set_lock_timeout(t, how->lock_timeout_ns);
     buf_fini(&key);
     *out_got = st == ST_OK;
-    if (how->never && st == ST_REJECT && strcmp(why.sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) == 0)
+    if (is_refused)
         return ST_OK;
     if (st != ST_OK && err != NULL)
         *err = why;
@@ -535,6 +553,8 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
         TRY(txn_commit_wait(t, NULL, err));
     }
 out:
+    if (!has_point && how->on_request != NULL)
+        how->on_request(how->arg, (struct txn_id){0});
     txn_free(t);
     buf_fini(&key);
     buf_fini(&value);

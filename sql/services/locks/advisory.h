@@ -45,7 +45,10 @@ struct advisory_wait {
     struct txn_patience patience;
     int64_t lock_timeout_ns; /* 0: none */
     bool never;              /* it is free at once, or *out_got is false */
-    /* Optional. Is called before a transaction of the module's own locks the point. */
+    /* Optional, with `never`. Returns false if the transaction that has the point has ended. */
+    bool (*is_open)(void *arg, struct txn_id holder);
+    /* Optional. Is called before a transaction of the module's own locks the point, and with a
+     * zero id when that ends. */
     void (*on_request)(void *arg, struct txn_id requester);
     /* Optional. Is called each time the lock is found held by that session. An error ends the wait. */
     enum status (*on_held)(void *arg, uint32_t session, struct err *err);

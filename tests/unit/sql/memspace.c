@@ -24,6 +24,7 @@
 #include "txn/gateway/near.h"
 #include "txn/gateway/prefetch.h"
 #include "txn/gateway/row_count.h"
+#include "txn/gateway/row_locks.h"
 #include "txn/gateway/unchanged.h"
 #include "txn/key_slack.h"
 #include "txn/rpc/op_time.h"
@@ -370,6 +371,11 @@ enum txn_isolation txn_isolation_of(const struct txn *t)
 }
 
 struct txn_id txn_id_of(const struct txn *t)
+{
+    return t->id;
+}
+
+struct txn_id txn_lock_id_of(const struct txn *t)
 {
     return t->id;
 }
