@@ -42,8 +42,7 @@ static void enter_transaction(struct session *s, const struct guest_request *req
     s->deadline_mono_ns = s->env.deadline_mono_ns = request->limits.deadline_mono_ns;
     if (request->limits.cancel != NULL)
         s->env.cancel = request->limits.cancel;
-    s->env.txn_us = request->env->txn_us;
-    s->env.stmt_us = request->env->stmt_us;
+    session_adopt_times(s, request->env);
 }
 
 /* It logs in as the role that the host acts as, so its functions can become no other one. */

@@ -475,6 +475,8 @@ void session_notice(struct session *s, const char *sqlstate, const char *severit
 bool session_in_block(const struct session *s);
 /* A statement begins: statement_timeout counts from here. */
 void session_start_clock(struct session *s);
+/* A guest's transaction and statement began when its host's did. Its clock_timestamp() runs on. */
+void session_adopt_times(struct session *s, const struct func_env *host);
 /* Outside a transaction, sets the time that a value such as 'now' is read with. Once one has been
  * read, that time stays, and becomes now() of the next transaction. */
 void session_set_early_time(struct session *s);

@@ -59,6 +59,15 @@ static void set_times(struct session *s, tstamp start)
     s->txn_mono_ns = mono_now();
 }
 
+void session_adopt_times(struct session *s, const struct func_env *host)
+{
+    const tstamp start = host->txn_us * 1000, now = txn_now(s->db->opts.space);
+
+    set_times(s, start);
+    s->env.stmt_us = host->stmt_us;
+    s->txn_mono_ns -= now > start ? now - start : 0;
+}
+
 static bool keeps_early_time(const struct session *s)
 {
     return s->has_early_time && s->clock_read && s->env.txn_us != 0;
