@@ -160,6 +160,13 @@ out:
     return st;
 }
 
+static enum status warn_of_unread_backup(struct restore_run *run, const char *why, struct err *err)
+{
+    restore_warn(run, "sequences may repeat values, because the newest backup cannot be read: %s",
+                 why);
+    return job_task_check(run->task, err);
+}
+
 /* A later backup that cannot be read must not keep an earlier one from being restored. */
 static enum status look_at_newest_backup(struct restore_run *run, const char *folder,
                                          bool is_foreign, const struct txn_patience *how,
@@ -178,29 +185,40 @@ static enum status look_at_newest_backup(struct restore_run *run, const char *fo
             later_positions_doubt_changed(&run->later, source->all);
     }
     restore_source_close(source);
-    if (st == ST_OK)
-        return ST_OK;
-    restore_warn(run, "sequences may repeat values, because the newest backup cannot be read: %s",
-                 err->msg);
-    return job_task_check(run->task, err);
+    return st == ST_OK ? ST_OK : warn_of_unread_backup(run, err->msg, err);
 }
 
-/* Returns the folder with the same cluster's newest backup of the database, which may be one of its
- * own or the cluster's. An owner must not learn of another tenant's that had the name. */
-static const char *newest_folder(struct restore_run *run, struct backup_folder folder)
+/* The same cluster's newest backup of the database may be in another folder: one of its own or the
+ * cluster's. An owner must not learn of another tenant's that had the name, so it goes by the id. */
+static enum status look_in_other_folder(struct restore_run *run, struct backup_folder folder,
+                                        bool is_foreign, const struct txn_patience *how,
+                                        struct err *err)
 {
     const struct restore_spec *r = &run->request;
     const struct object *database = catalog_object_by_id(run->source->all, r->source_database);
+    struct folder_doubt doubt = {0};
     const struct database_search search = {
         .name = database != NULL ? database->name : CATALOG_DATABASE_NAME,
+        .ids = &r->source_database,
+        .until = &(const tstamp){TSTAMP_MAX},
+        .n_ids = r->role != 0,
+        .only_by_id = r->role != 0,
         .cluster = database_folder_cluster(r->cluster_id, &run->mem),
         .t = BACKUP_NEWEST,
-        .or_cluster = true};
-    struct err why;
+        .or_cluster = true,
+        .out_doubt = &doubt};
+    enum status st;
 
-    return r->role == 0 && database_folder_choose(&folder, &search, &run->mem, &why) == ST_OK
-               ? folder.cluster_id
-               : r->cluster_id;
+    if (r->role != 0) /* ids count only in the cluster that the search starts from */
+        folder.cluster_id = search.cluster;
+    st = database_folder_choose(&folder, &search, &run->mem, err);
+    if (st != ST_OK && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
+        return warn_of_unread_backup(run, err->msg, err);
+    if (st == ST_OK && strcmp(folder.cluster_id, r->cluster_id) != 0)
+        TRY(look_at_newest_backup(run, folder.cluster_id, is_foreign, how, err));
+    st = doubt.reach > r->ts ? warn_of_unread_backup(run, doubt.text, err) : ST_OK;
+out:
+    return st;
 }
 
 /* The cluster that this one was restored from has the same ids, but it may have gone on beyond the
@@ -211,7 +229,6 @@ static enum status look_at_backups(struct restore_run *run, const struct txn_pat
     const struct restore_spec *r = &run->request;
     struct backup_folder own;
     bool is_foreign, is_needed = false;
-    const char *other;
     enum status st;
 
     TRY(backups_own_folder(run->db->opts.backups, r->destination, how->cancel, &run->mem, &own,
@@ -223,9 +240,7 @@ static enum status look_at_backups(struct restore_run *run, const struct txn_pat
     if (!is_needed)
         return ST_OK;
     TRY(look_at_newest_backup(run, r->cluster_id, is_foreign, how, err));
-    other = newest_folder(run, own);
-    if (strcmp(other, r->cluster_id) != 0)
-        st = look_at_newest_backup(run, other, is_foreign, how, err);
+    TRY(look_in_other_folder(run, own, is_foreign, how, err));
 out:
     return st;
 }
