@@ -11,6 +11,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/rights.h"
 #include "sql/recovery/table_restore_planning.h"
@@ -127,13 +128,14 @@ static uint32_t database_at(const struct planning *p, const struct catalog *all,
 }
 
 struct dropped {
-    const struct planning *p;
+    struct planning *p;
     /* The version after the one under test, or the restored state of an ancestor; a reference. */
     struct catalog *later;
     const struct qual_name *table; /* or NULL */
     const char *schema;            /* if both are NULL, it is the database */
     bool is_hopeless;
-    size_t generation; /* of later */
+    size_t generation;   /* of later */
+    const char *swapped; /* see find_swapped(); the newest that the search has passed, or NULL */
 };
 
 static void set_later(struct dropped *d, struct catalog *all)
@@ -178,6 +180,30 @@ static bool is_dropped_next(const struct dropped *d, struct catalog *all, uint32
     return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->later, id) == NULL;
 }
 
+/* A migration may rename `t` to `t_old`, make a new `t` and drop `t_old` in one transaction. No
+ * version of the catalog then has the dropped one under its last name. Returns the former name if
+ * the next change looks like that, and otherwise NULL. */
+static const char *find_swapped(const struct dropped *d, struct catalog *all, uint32_t database)
+{
+    const char *wanted = d->table != NULL ? d->table->name : d->schema, *found = NULL;
+    struct catalog *c = catalog_of_database(all, database), *later = NULL;
+
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects && found == NULL; o++) {
+        if ((d->table != NULL ? o->table == NULL : o->kind != OBJECT_SCHEMA) ||
+            strstr(wanted, o->name) == NULL || strcmp(wanted, o->name) == 0 ||
+            catalog_object_by_id(d->later, o->id) != NULL)
+            continue;
+        if (later == NULL)
+            later = catalog_of_database(d->later, database);
+        if (d->table != NULL ? restore_namesake(c, o, later, &d->p->mem) != NULL
+                             : catalog_schema(later, o->name) != 0)
+            found = arena_strdup(&d->p->mem, o->name);
+    }
+    catalog_unref(later);
+    catalog_unref(c);
+    return found;
+}
+
 static bool has_dropped(void *arg, struct catalog *all)
 {
     struct dropped *d = arg;
@@ -189,6 +215,8 @@ static bool has_dropped(void *arg, struct catalog *all)
     d->is_hopeless = id == 0 && d->p->limited && ancestry.n == 1; /* the role's database is newer */
     if (d->is_hopeless || is_dropped_next(d, all, id))
         return true;
+    if (id != 0 && d->swapped == NULL && (d->table != NULL || d->schema != NULL))
+        d->swapped = find_swapped(d, all, id);
     set_later(d, all);
     return false;
 }
@@ -213,13 +241,19 @@ static struct history_scope scope_of_drop(void *arg, const struct catalog *all)
 static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct err *err)
 {
     const struct qual_name *table = i < p->t->tables.n ? &p->t->tables.items[i] : NULL;
-    struct dropped d = {p,     catalog_of_database(p->now, 0),
-                        table, i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL,
-                        false, 0};
+    struct dropped d = {.p = p,
+                        .later = catalog_of_database(p->now, 0),
+                        .table = table,
+                        .schema = i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL};
     const struct history_search search = {has_dropped, .scope_from = scope_of_drop, .arg = &d};
     enum status st = restore_search_history(p->s->db->opts.space, &p->how, &search, out, err);
 
     catalog_unref(d.later);
+    if (st == ST_OK && !d.is_hopeless && d.swapped != NULL)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "a later transaction replaced \"%s\"; if it dropped that as \"%s\", "
+                       "restore \"%s\" AS another name instead",
+                       d.swapped, restore_listed_name(p->t, i), d.swapped);
     if (st != ST_NOTFOUND && !d.is_hopeless)
         return st;
     if (d.schema != NULL)
