@@ -189,7 +189,7 @@ static enum status look_at_newest_backup(struct restore_run *run, const char *fo
 }
 
 /* The same cluster's newest backup of the database may be in another folder: one of its own or the
- * cluster's. An owner must not learn of another tenant's that had the name, so it goes by the id. */
+ * cluster's. An owner's search goes by the id, since another tenant may have had the name. */
 static enum status look_in_other_folder(struct restore_run *run, struct backup_folder folder,
                                         bool is_foreign, const struct txn_patience *how,
                                         struct err *err)
