@@ -193,11 +193,14 @@ def case_roles():
 
 def case_catalog():
     reset(function("f()", "PERFORM FROM t WHERE k = 2 FOR UPDATE; RETURN (SELECT count(*) FROM e)"))
-    c = Client()
-    c.send(parse("SELECT * FROM t WHERE k = 1", "one") + parse("SELECT v FROM e", "v")
-           + run("v") + SYNC)
+    clients = [Client(), Client()]
+    for c in clients:
+        c.send(parse("SELECT * FROM t WHERE k = 1", "one") + parse("SELECT v FROM e", "v")
+               + run("v") + SYNC)
     admin.run("ALTER TABLE e ALTER v TYPE int USING 0")
-    check(c.results(run("one") + SYNC + run("v") + SYNC, 2), ["1|10", "0A000"])
+    # The first proxy may prepare before its node has loaded the change, and so with the old type.
+    for c in clients:
+        check(c.results(run("one") + SYNC + run("v") + SYNC, 2), ["1|10", "0A000"])
     holder = Client("off", LEADER)
     holder.run("BEGIN; SELECT FROM t WHERE k = 2 FOR UPDATE")
     before = counts()
