@@ -129,7 +129,10 @@ static void copy_store(const char *from, const char *to)
             assert_int_not_equal(log_file_number(names.at[i]), 0);
             continue;
         }
-        assert_int_equal(read_whole_file(fd, &content), 0);
+        if (read_whole_file(fd, &content) != 0) { /* the library trims a full log file, once */
+            assert_int_not_equal(log_file_number(names.at[i]), 0);
+            assert_int_equal(read_whole_file(fd, &content), 0);
+        }
         close(fd);
         save(to, names.at[i], &content);
     }
