@@ -29,7 +29,8 @@ enum {
     SINCE_PURGED = -1, /* in a note in memory: its history has been given up */
     ERASE_S = 2,       /* for all replicas of a tablet to answer */
     ERASE_AGAIN_S = 1,
-    LOOK_S = 60 /* a table with a shorter history may have been dropped since */
+    LOOK_S = 60,      /* a table with a shorter history may have been dropped since */
+    NOTES_PER_S = 100 /* are read while all rows must be kept */
 };
 
 static const char delete_kind[] = "delete range";
@@ -73,6 +74,7 @@ static tstamp due_at(const struct ddl_env *env, const struct txn_note *note)
 struct vacated {
     struct bytes keys[NOTES_MAX];
     size_t n;
+    int64_t pause_s; /* not 0: many notes are kept, and none can go */
 };
 
 /* *out_next: when the next one is due, 0: none is left. */
@@ -149,53 +151,57 @@ static enum status check_unprotected(const struct keepers *k, const struct txn_e
     return ST_OK;
 }
 
+/* The notes of dropped ranges, at one snapshot. */
+struct backlog {
+    struct keepers keepers;
+    struct txn_note *notes;
+    struct txn_erasure *spans; /* of the notes; NULL while none can be due */
+    size_t n;
+};
+
 /* Marks the notes that a purge has made due. Its time is in job.args, which earlier releases
  * ignore. A backup or a slot that has yet to learn of a drop still needs the note. */
-static enum status read_notes(struct job_slice *s, struct txn *t, const struct keepers *keepers,
-                              struct txn_note **out, size_t *out_n, struct err *err)
+static enum status read_backlog(const struct ddl_env *env, struct job_slice *s, struct txn *t,
+                                struct backlog *out, struct err *err)
 {
     struct rd args = rd_of(s->job.args);
-    struct txn_erasure *spans;
-    tstamp purged;
+    const tstamp purged = s->job.args.len > 0 ? (tstamp)rd_u64(&args) : 0;
+    bool may_be_due = purged != 0;
     size_t n;
     enum status st;
 
-    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, out, out_n, err));
-    if (s->job.args.len == 0)
+    out->spans = NULL;
+    TRY(read_keepers(env, s, t, &out->keepers, err));
+    TRY(txn_forgotten(t, TXN_LOCK_NONE, NOTES_LOOK, s->mem, &out->notes, &out->n, err));
+    for (size_t i = 0; i < out->n; i++)
+        may_be_due |= due_at(env, &out->notes[i]) <= s->now;
+    if (!may_be_due)
         return ST_OK;
-    purged = (tstamp)rd_u64(&args);
-    TRY(txn_dropped_spans(t, s->mem, &spans, &n, err));
-    ASSERT(n >= *out_n); /* both list the same rows of one snapshot */
-    for (size_t i = 0; i < *out_n; i++)
-        if (spans[i].died <= purged && check_unprotected(keepers, &spans[i], NULL) == ST_OK)
-            (*out)[i].since = SINCE_PURGED;
+    TRY(txn_dropped_spans(t, s->mem, &out->spans, &n, err));
+    ASSERT(n >= out->n); /* both list the same rows of one snapshot */
+    for (size_t i = 0; i < out->n; i++) {
+        if (out->spans[i].died <= purged &&
+            check_unprotected(&out->keepers, &out->spans[i], NULL) == ST_OK)
+            out->notes[i].since = SINCE_PURGED;
+    }
 out:
     return st;
 }
 
 /* ST_RETRY also where the transaction that dropped it took so long that reads may still ask for it. */
 static enum status vacate(const struct ddl_env *env, struct job_slice *s, struct txn *t,
-                          const struct keepers *keepers, const struct txn_note *note,
-                          struct err *err)
+                          const struct txn_note *note, struct txn_erasure what, struct err *err)
 {
     const struct txn_patience how = {s->deadline_mono_ns, s->stop};
-    struct txn_erasure what = {note->start, note->end, 0};
-    struct bytes value;
     enum status st;
 
-    TRY(txn_get(t, note->key, TXN_LOCK_NONE, s->mem, &value, &what.died, err));
     if (what.died + history_of(env, note) > s->now)
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "%s",
                        until(s->mem, what.died + history_of(env, note)));
-    TRY(check_unprotected(keepers, &what, err));
     st = left_since(t, note->start, s->mem, &what.died, err);
     if (st == ST_OK) /* its protection ended after find_erasure() had passed it over */
         return err_set(err, ST_RETRY, SQLSTATE_OBJECT_IN_USE, "resident rows to be erased");
-    if (st != ST_NOTFOUND)
-        goto out;
-    st = txn_vacate(env->space, &what, &how, err);
-out:
-    return st;
+    return st == ST_NOTFOUND ? txn_vacate(env->space, &what, &how, err) : st;
 }
 
 /* As many as there is time for; one that must wait does not keep the others. ST_RETRY: all must. */
@@ -203,27 +209,40 @@ static enum status vacate_due(const struct ddl_env *env, struct job_slice *s, st
                               struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY};
-    struct keepers keepers;
-    struct txn_note *notes;
+    struct backlog b;
     struct txn *t = NULL;
-    size_t n, n_due = 0;
+    size_t n_due = 0;
+    bool is_any_kept = false;
     enum status st;
 
     TRY(txn_begin(env->space, &opts, &t, err));
-    TRY(read_keepers(env, s, t, &keepers, err));
-    TRY(read_notes(s, t, &keepers, &notes, &n, err));
-    for (size_t i = 0; i < n && n_due < NOTES_MAX && mono_now() < s->deadline_mono_ns; i++) {
-        if (due_at(env, &notes[i]) > s->now)
+    TRY(read_backlog(env, s, t, &b, err));
+    for (size_t i = 0; i < b.n && n_due < NOTES_MAX && mono_now() < s->deadline_mono_ns; i++) {
+        if (due_at(env, &b.notes[i]) > s->now)
             continue;
+        if (check_unprotected(&b.keepers, &b.spans[i], is_any_kept ? NULL : err) != ST_OK) {
+            is_any_kept = true;
+            continue;
+        }
         n_due++;
-        if (vacate(env, s, t, &keepers, &notes[i], err) == ST_OK)
-            out->keys[out->n++] = notes[i].key;
+        if (vacate(env, s, t, &b.notes[i], b.spans[i], err) == ST_OK)
+            out->keys[out->n++] = b.notes[i].key;
     }
-    if (n_due > 0 && out->n == 0)
+    if ((n_due > 0 || is_any_kept) && out->n == 0)
         st = ST_RETRY;
+    if (n_due == 0 && is_any_kept)
+        out->pause_s = b.n / NOTES_PER_S < LOOK_S ? (int64_t)(b.n / NOTES_PER_S) : LOOK_S;
 out:
     txn_free(t);
     return st;
+}
+
+/* A protection may last for a day, and each look reads all notes. */
+static enum status pause_job(struct job_slice *s, int64_t seconds, struct err *err)
+{
+    s->job.not_before = s->now + seconds * (int64_t)NS_PER_S;
+    s->job.waits_for = arena_strdup(s->mem, err->msg);
+    return job_save_alone(s, err);
 }
 
 static enum status delete_due(const struct ddl_env *env, struct job_slice *s, struct err *err)
@@ -234,8 +253,10 @@ static enum status delete_due(const struct ddl_env *env, struct job_slice *s, st
     tstamp next = 0;
     enum status st;
 
-    TRY(vacate_due(env, s, gone, err));
+    st = vacate_due(env, s, gone, err);
     s->deadline_mono_ns = mono_now() + patience;
+    if (st != ST_OK)
+        return gone->pause_s > 0 ? pause_job(s, gone->pause_s, err) : st;
     TRY(job_begin(s, &t, err));
     txn_frees_room(t);
     st = ST_OK;
@@ -267,25 +288,24 @@ static enum status find_erasure(const struct ddl_env *env, struct job_slice *s,
                                 struct txn_erasure *out, tstamp *out_due, struct err *err)
 {
     struct txn_options opts = {.mode = TXN_READ_ONLY, .cancel = s->stop};
-    struct keepers keepers;
-    struct txn_note *notes;
+    struct backlog b;
     struct txn *t = NULL;
-    size_t n, n_due = 0;
+    size_t n_due = 0;
     enum status st;
 
     TRY(txn_begin(env->space, &opts, &t, err));
-    TRY(read_keepers(env, s, t, &keepers, err));
-    TRY(read_notes(s, t, &keepers, &notes, &n, err));
+    TRY(read_backlog(env, s, t, &b, err));
     st = ST_NOTFOUND;
-    for (size_t i = 0; st == ST_NOTFOUND && i < n && n_due < NOTES_MAX; i++) {
-        if (due_at(env, &notes[i]) > s->now)
-            continue;
+    for (size_t i = 0; st == ST_NOTFOUND && i < b.n && n_due < NOTES_MAX; i++) {
+        if (due_at(env, &b.notes[i]) > s->now ||
+            check_unprotected(&b.keepers, &b.spans[i], NULL) != ST_OK)
+            continue; /* vacate_due() reports what it waits for */
         n_due++;
-        *out = (struct txn_erasure){notes[i].start, notes[i].end, 0};
-        st = left_since(t, notes[i].start, s->mem, &out->died, err);
-        *out_due = out->died + history_of(env, &notes[i]);
-        if (st == ST_OK && check_unprotected(&keepers, out, NULL) != ST_OK)
-            st = ST_NOTFOUND; /* vacate() reports what it waits for */
+        *out = b.spans[i];
+        st = left_since(t, out->start, s->mem, &out->died, err);
+        *out_due = out->died + history_of(env, &b.notes[i]);
+        if (st == ST_OK && check_unprotected(&b.keepers, out, NULL) != ST_OK)
+            st = ST_NOTFOUND;
     }
 out:
     txn_free(t);

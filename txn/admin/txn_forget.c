@@ -87,16 +87,31 @@ static bool take_dead(struct walk *w, struct bytes key, struct bytes value)
     return true;
 }
 
+/* The notes are in the order of their starts. */
+static size_t first_note_from(const struct walk *w, struct bytes start)
+{
+    size_t low = 0, high = w->n;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (bytes_cmp(w->notes[middle].start, start) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static bool take_keep(struct walk *w, struct bytes key, struct bytes value)
 {
     struct keep_range r;
 
     if (!keep_parse(key, value, w->mem, &r))
         return false;
-    for (size_t i = 0; i < w->n; i++) {
-        if (bytes_cmp(r.start, w->notes[i].start) <= 0 && bytes_cmp(w->notes[i].start, r.end) < 0)
-            w->notes[i].history_ns = r.ns;
-    }
+    for (size_t i = first_note_from(w, r.start);
+         i < w->n && bytes_cmp(w->notes[i].start, r.end) < 0; i++)
+        w->notes[i].history_ns = r.ns;
     return true;
 }
 
