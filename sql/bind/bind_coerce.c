@@ -7,6 +7,7 @@
 #include "sql/bind/collated.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/named.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
@@ -76,27 +77,6 @@ bool bind_literal_names(enum sql_type type)
     return item >= TYPE_REGCLASS && item <= TYPE_REGROLE;
 }
 
-/* What a regclass and its like mean; NULL: nothing of the users'. */
-static const struct object *object_meant(const struct catalog *c, const struct datum *v)
-{
-    const struct object *o;
-
-    if (v->null)
-        return NULL;
-    if (v->type == TYPE_REGTYPE)
-        return catalog_object_by_id(c, type_user_id(type_by_oid((uint32_t)v->i)));
-    o = catalog_object_by_id(c, pg_id(v->i));
-    if (o == NULL)
-        return NULL;
-    if (v->type == TYPE_REGCLASS)
-        return object_has(o, OBJECT_IS_RELATION) || o->composite != NULL ? o : NULL;
-    if (v->type == TYPE_REGNAMESPACE)
-        return o->kind == OBJECT_SCHEMA ? o : NULL;
-    if (v->type == TYPE_REGCOLLATION)
-        return o->collation != NULL ? o : NULL;
-    return o->function != NULL ? o : NULL;
-}
-
 /* Objects of the users' by their numbers; those of others may change with the build, or with a TRUNCATE. */
 static struct datum kept_name(const struct binder *b, const struct datum *v)
 {
@@ -113,7 +93,7 @@ static struct datum kept_name(const struct binder *b, const struct datum *v)
         return (struct datum){.type = TYPE_TEXT, .s = bytes_str(names_show_index(t, ix, b->mem))};
     return (struct datum){
         .type = TYPE_TEXT,
-        .s = datum_output(v, object_meant(b->opts->catalog, v) != NULL ? NULL : b->opts->env,
+        .s = datum_output(v, ref_named_object(b->opts->catalog, v) != NULL ? NULL : b->opts->env,
                           b->mem)};
 }
 
@@ -191,7 +171,8 @@ static enum status check_none_dropped(const struct binder *b, const struct expr 
 static enum status note_names(struct binder *b, const struct expr *at, const struct datum *v,
                               struct err *err)
 {
-    const struct object *o = v->type == TYPE_REGCLASS ? object_meant(b->opts->catalog, v) : NULL;
+    const struct object *o =
+        v->type == TYPE_REGCLASS ? ref_named_object(b->opts->catalog, v) : NULL;
     struct datum text;
     enum status st = ST_OK;
 

@@ -5,6 +5,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/memo.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/oids.h"
 
 static const struct refs *copy_to_memo(struct memo *memo, struct refs all)
 {
@@ -104,6 +105,26 @@ static const struct object *find_named(const struct catalog *c, const struct obj
     }
     arena_fini(&mem);
     return o;
+}
+
+const struct object *ref_named_object(const struct catalog *c, const struct datum *v)
+{
+    const struct object *o;
+
+    if (v->null)
+        return NULL;
+    if (v->type == TYPE_REGTYPE)
+        return catalog_object_by_id(c, type_user_id(type_by_oid((uint32_t)v->i)));
+    o = catalog_object_by_id(c, pg_id(v->i));
+    if (o == NULL)
+        return NULL;
+    if (v->type == TYPE_REGCLASS)
+        return object_has(o, OBJECT_IS_RELATION) || o->composite != NULL ? o : NULL;
+    if (v->type == TYPE_REGNAMESPACE)
+        return o->kind == OBJECT_SCHEMA ? o : NULL;
+    if (v->type == TYPE_REGCOLLATION)
+        return o->collation != NULL ? o : NULL;
+    return o->function != NULL ? o : NULL;
 }
 
 const struct object *ref_target(const struct catalog *c, const struct object *from,

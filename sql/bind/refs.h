@@ -74,6 +74,8 @@ bool refs_include(struct refs all, uint32_t id, uint32_t column);
 /* Do the expressions call a user's function, or cast to a domain, which runs its checks? */
 bool refs_run_code(const struct catalog *c, struct refs all);
 
+/* Returns the user's object that a value of regclass or a similar type names, or NULL. */
+const struct object *ref_named_object(const struct catalog *c, const struct datum *v);
 /* Returns the target; for an index, its table. NULL: it is gone, or is "public" without a row. */
 const struct object *ref_target(const struct catalog *c, const struct object *from,
                                 const struct ref *r);

@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/row_type.h"
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
@@ -276,6 +277,38 @@ static void put_interleaving(const struct virtual_source *from, struct virtual_r
     }
 }
 
+struct placed_table {
+    const struct catalog *catalog;
+    const struct object *table;
+    struct virtual_rows *out;
+};
+
+static enum status put_placed_name(void *arg, enum sql_type reg, int64_t oid, struct arena *mem,
+                                   struct bytes *out)
+{
+    const struct placed_table *p = arg;
+    const struct object *o = ref_named_object(p->catalog, &(struct datum){.type = reg, .i = oid});
+
+    (void)mem, (void)out;
+    if (o != NULL && o != p->table)
+        put(p->out, relation(p->table->id), object_address(o), NORMAL);
+    return ST_NOTFOUND;
+}
+
+/* A dump places rows with CREATE TABLE, so an object that a placed value names must come first.
+ * Printing the values asks for each name. */
+static void put_placed_names(const struct virtual_source *from, struct virtual_rows *out,
+                             const struct object *o)
+{
+    const struct placed_rows *rows = place_rows(from->catalog, o->table);
+    struct placed_table p = {from->catalog, o, out};
+    const struct func_catalog names = {.name_of = put_placed_name, .arg = &p};
+    const struct func_env env = {.enums = &from->catalog->enums, .catalog = &names};
+
+    for (size_t i = 0; rows != NULL && i < rows->n; i++)
+        (void)place_rows_text(o->table, &rows->values[i], &env, out->mem);
+}
+
 /* A view's rule is a part of it. In PostgreSQL 15 it also names the view, as OLD and NEW. */
 static void put_rule(struct virtual_rows *out, const struct object *o)
 {
@@ -355,6 +388,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_types(out, o);
         if (o->table != NULL)
             put_keys(out, c, o->table);
+        if (o->table != NULL && dump_is_reading(from->env) && dump_includes_placement(from->env))
+            put_placed_names(from, out, o);
         put_interleaving(from, out, o);
         if (object_query(o) != NULL)
             put_rule(out, o);
