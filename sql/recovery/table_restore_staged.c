@@ -5,10 +5,14 @@
 #include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/memory_pool.h"
 #include "base/mutant.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/roles.h"
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
@@ -315,6 +319,36 @@ static enum status run_index_statement(struct restore_run *run, void *arg, struc
     return restore_build_index(run, s->sql, run->named, s->table, s->index, staged->id, err);
 }
 
+/* A trial has no rows, so building the index has called none of its functions. */
+static enum status warn_of_forbidden_call(struct restore_run *run,
+                                          const struct dump_statement *statement, struct err *err)
+{
+    struct arena mem;
+    struct bind_options opts = {.env = &run->session->env, .mem = &mem};
+    const struct object *o;
+    const struct index *ix;
+    struct err why;
+    enum status st;
+
+    arena_init(&mem, memory_statement_limit());
+    TRY(restore_find_staged(run, statement->table->id, &o, err));
+    opts.catalog = run->session->catalog;
+    ix = table_index(o->table, statement->index->name);
+    for (const struct routine *called = ix != NULL ? bind_index_routines(&opts, o->table, ix)
+                                                   : NULL;
+         called != NULL; called = called->next) {
+        if (rights_check(opts.catalog, roles_owner_of(opts.catalog, o->table, NULL).role,
+                         called->object, RIGHT_EXECUTE, &why) != ST_OK) {
+            restore_warn(run, "index %s is not restored if its table has rows: %s", ix->name,
+                         why.msg);
+            break;
+        }
+    }
+out:
+    arena_fini(&mem);
+    return st;
+}
+
 /* If the index is left out, its other statements are skipped. */
 static enum status add_index(const struct staged *g, const struct dump_statement *statement,
                              struct err *err)
@@ -328,6 +362,8 @@ static enum status add_index(const struct staged *g, const struct dump_statement
         return st;
     st = restore_in_transaction(run, run_index_statement, ARENA_COPY(&run->mem, statement, 1, 0),
                                 err);
+    if (st == ST_OK && creates && run->request.trial)
+        return warn_of_forbidden_call(run, statement, err);
     if (st != ST_REJECT || run->guard.is_outdated) /* then the index was not even tried */
         return st;
     return script_omit_index(g, statement, err) ? ST_OK : st;
