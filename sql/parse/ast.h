@@ -845,7 +845,7 @@ struct database_stmt {
     enum database_act act;
     struct ident name;
     struct ident to; /* RENAME */
-    bool if_exists;
+    bool if_exists, force;
     const struct role_name *owner; /* or NULL */
     const char *locale;            /* that somebody wants; NULL: the one that there is */
     bool stores_bytes;             /* ENCODING 'SQL_ASCII' */

@@ -177,9 +177,9 @@ struct stmt *database_new(struct parser *p, struct token what, bool drops, struc
     s->if_exists = drops && words_accept_both(&w, "if", "exists");
     s->name = ident_of(take(&w));
     (void)words_accept(&w, "with");
-    if (drops && w.at < w.list.n &&
-        words_next(&w)->kind == TK_LP) { /* (FORCE): nobody holds it up */
+    if (drops && w.at < w.list.n && words_next(&w)->kind == TK_LP) {
         w.at++;
+        s->force = true;
         words_expect(&w, "force");
         w.at += w.at < w.list.n && words_next(&w)->kind == TK_RP;
     }

@@ -52,13 +52,18 @@ static bool is_in_the_way(const struct catalog *c, const struct stmt *stmt, stru
     return txn_id_eq(other->txn, holder) && is_loser(c, losers_of(stmt), other->role);
 }
 
-static void end_session(struct session *s, const struct activity_session *other, struct arena *mem)
+static void terminate(struct session *s, const struct activity_session *other, struct arena *mem)
 {
     struct activity_view answer;
 
     activities_ask(s->db->activities, other->node,
                    &(struct activity_question){.what = ACTIVITY_END, .id = other->id}, mem,
                    &answer);
+}
+
+static void end_session(struct session *s, const struct activity_session *other, struct arena *mem)
+{
+    terminate(s, other, mem);
     session_notice(s, SQLSTATE_OK, "NOTICE", "ending session %u, which has an open transaction",
                    other->id);
 }
@@ -88,13 +93,11 @@ static bool evict(struct session *s, const struct stmt *stmt, const struct err *
     return any;
 }
 
-enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
-                         tstamp *out_ts, struct err *err)
+static enum status run_evicting(struct session *s, const struct ddl_env *env,
+                                const struct stmt *stmt, tstamp *out_ts, struct err *err)
 {
     struct ddl_env brief = *env;
 
-    if (stmt->kind == STMT_DATABASE) /* it knows where it is */
-        __atomic_store_n(&s->awaits_database, false, __ATOMIC_RELAXED);
     brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
     if ((!displaces_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
         (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns))
@@ -111,6 +114,42 @@ enum status eviction_run(struct session *s, const struct ddl_env *env, const str
             break;
     }
     return ddl_run(env, stmt, out_ts, err);
+}
+
+static void end_sessions_of(struct session *s, uint32_t database)
+{
+    struct activity_view all;
+    struct arena mem;
+
+    arena_init(&mem, 0);
+    activities_ask(s->db->activities, 0, &(struct activity_question){.what = ACTIVITY_SESSIONS},
+                   &mem, &all);
+    for (const struct activity_session *other = all.sessions; other < all.sessions + all.n_sessions;
+         other++) {
+        if (other->database == database && other->id != (uint32_t)s->env.pid &&
+            session_check_signal(s, other, true, NULL) == ST_OK)
+            terminate(s, other, &mem);
+    }
+    arena_fini(&mem);
+}
+
+enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
+                         tstamp *out_ts, struct err *err)
+{
+    uint32_t forced = 0;
+    enum status st;
+
+    if (stmt->kind == STMT_DATABASE) /* it knows where it is */
+        __atomic_store_n(&s->awaits_database, false, __ATOMIC_RELAXED);
+    if (stmt->kind == STMT_DATABASE && stmt->database->force) {
+        TRY(session_catalog(s, err));
+        forced = catalog_database(s->catalog, stmt->database->name.name);
+    }
+    TRY(run_evicting(s, env, stmt, out_ts, err));
+    if (forced != 0)
+        end_sessions_of(s, forced);
+out:
+    return st;
 }
 
 static bool is_displaced(const struct session *s, const struct catalog *all)

@@ -10,7 +10,8 @@
 
 #include "sql/session/session_int.h"
 
-/* ddl_run() for any change outside a transaction block. A shorter lock_timeout ends it first. */
+/* ddl_run() for any change outside a transaction block. A shorter lock_timeout ends it first.
+ * DROP DATABASE WITH (FORCE) then ends the database's other sessions too. */
 enum status eviction_run(struct session *s, const struct ddl_env *env, const struct stmt *stmt,
                          tstamp *out_ts, struct err *err) MRD_CHECKED;
 /* Notes the name of the session's database, and ends the session (57P01) if another has taken the
