@@ -135,7 +135,7 @@ static void survey(struct quotas *q, int64_t interval_ns, struct survey *out)
         struct tenant *t = q->tenants.items[i];
         struct surveyed *copy;
 
-        if (!tenant_is_limited(t))
+        if (!tenant_is_limited(t) || t->is_dropped)
             continue;
         copy = ARRAY_PUSH(out);
         pthread_mutex_lock(&t->mu);

@@ -113,6 +113,11 @@ static void set_limits(struct tenant *t, const struct catalog *c,
         if (limits[i].tenant == t->id)
             values[limits[i].kind] = limits[i].value;
     pthread_mutex_lock(&t->mu);
+    t->is_dropped = role == NULL && o == NULL && t->id >= CATALOG_FIRST_ID;
+    if (t->is_dropped) {
+        pthread_mutex_unlock(&t->mu);
+        return;
+    }
     t->is_role = role != NULL;
     o = role != NULL ? role : o;
     (void)snprintf(t->name, sizeof t->name, "%s", o != NULL ? o->name : CATALOG_DATABASE_NAME);
@@ -132,6 +137,7 @@ static void load_locked(struct quotas *q, const struct catalog *c)
         ARRAY_OF(struct catalog_limit)
     } limits = {0};
     struct catalog_limit limit;
+    bool any_limit = false;
 
     for (size_t i = 0; i < c->n_objects; i++) {
         if (read_limit(&c->objects[i], &limit)) {
@@ -143,12 +149,14 @@ static void load_locked(struct quotas *q, const struct catalog *c)
         struct tenant *t = q->tenants.items[i];
 
         set_limits(t, c, limits.items, limits.n);
-        if (!tenant_is_limited(t) && t->use.connections == 0) {
+        if ((!tenant_is_limited(t) || t->is_dropped) && t->use.connections == 0) {
             ARRAY_REMOVE(&q->tenants, i);
             tenant_free(t);
+        } else {
+            any_limit |= tenant_is_limited(t);
         }
     }
-    q->any_limit = limits.n > 0;
+    q->any_limit = any_limit;
     q->catalog_from = c->from;
     ARRAY_FINI(&limits);
 }

@@ -22,6 +22,7 @@ struct tenant {
     _Atomic int64_t limits[QUOTA_KINDS]; /* changed under both locks */
     pthread_mutex_t mu;                  /* guards what follows */
     bool is_role;
+    bool is_dropped; /* its sessions keep its limits; changed under both locks */
     char name[TENANT_NAME_MAX];
     struct tenant_use use;
     int64_t n_requests, n_statements, cpu_ns; /* since the last round */
