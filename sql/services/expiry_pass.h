@@ -26,8 +26,9 @@ enum pass_flag {
 /* The state of one table. It is stored in job.at. */
 struct progress {
     const struct table *table;
-    unsigned flags;  /* of the current or the last pass */
-    const char *key; /* the last row that the pass has dealt with; "": none */
+    size_t n_in_database; /* tables with a ttl; not stored */
+    unsigned flags;       /* of the current or the last pass */
+    const char *key;      /* the last row that the pass has dealt with; "": none */
     size_t scan_rows, delete_rows;
     tstamp last_turn; /* when it ended */
     int64_t rest_ns;  /* the least time from then to the next turn */

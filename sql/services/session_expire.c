@@ -17,8 +17,9 @@ enum {
     SAVE_MS = 1000,
     DIRECT_MS = 950, /* the save that follows replaces a renewal of the lease */
     HEAD_START_POLL_MS = 1000,
-    EARLY_MS = 250,   /* a turn may come this early, so that tables share the job's wakeups */
-    SLEEP_MAX_S = 60, /* the job notices a new or shorter ttl within this time */
+    EARLY_MS = 250,    /* a turn may come this early, so that tables share the job's wakeups */
+    SLEEP_MAX_S = 60,  /* the job notices a new or shorter ttl within this time */
+    PASSES_PER_S = 25, /* in a database; a pass over an empty table has its cost too */
     REPORTED_TABLES_MAX = 8,
     STATE_FORMAT = 1
 };
@@ -93,13 +94,31 @@ static void list_tables(struct expiry *x)
 
 /* Scheduling */
 
+static void count_neighbors(struct expiry *x)
+{
+    uint32_t *databases = arena_alloc(x->slice->mem, (x->n_tables + 1) * sizeof *databases);
+    size_t *counts = arena_zalloc(x->slice->mem, (x->n_tables + 1) * sizeof *counts);
+    size_t *places = arena_alloc(x->slice->mem, (x->n_tables + 1) * sizeof *places), n = 0;
+
+    for (size_t i = 0; i < x->n_tables; i++) {
+        databases[n] = pass_database(x, &x->tables[i]);
+        for (places[i] = 0; databases[places[i]] != databases[n];)
+            places[i]++;
+        n += places[i] == n;
+        counts[places[i]]++;
+    }
+    for (size_t i = 0; i < x->n_tables; i++)
+        x->tables[i].n_in_database = counts[places[i]];
+}
+
 /* A ttl of 0 says nothing about how soon rows should go, so the cost of a scan decides. */
 static int64_t pause_of(const struct progress *p)
 {
     int64_t ttl_us = p->table->ttl_us;
+    int64_t least_s = clamp((int64_t)p->n_in_database / PASSES_PER_S, PAUSE_MIN_S, PAUSE_MAX_S);
 
     return clamp(ttl_us > 0 ? ttl_us * (NS_PER_US / PAUSE_FACTOR) : PAUSE_FACTOR * p->rest_ns,
-                 PAUSE_MIN_S * (int64_t)NS_PER_S, PAUSE_MAX_S * (int64_t)NS_PER_S);
+                 least_s * (int64_t)NS_PER_S, PAUSE_MAX_S * (int64_t)NS_PER_S);
 }
 
 static tstamp due_at(const struct expiry *x, const struct progress *p)
@@ -225,6 +244,7 @@ static void run_slice(struct expiry *x)
     slow_rows_cancel_outdated(x->db->slow_rows, x->catalog);
     list_tables(x);
     load(x);
+    count_neighbors(x);
     expiry_spreads_resume(x);
     yields = !give_turn(x);
     due = yields ? expiry_now(x) + HEAD_START_POLL_MS * (int64_t)NS_PER_MS : next_due(x);
