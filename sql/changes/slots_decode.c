@@ -47,7 +47,11 @@ enum status slots_check_decoding(struct session *s, const struct held_slot *h, s
     uint32_t ids[OUTPUT_PUBLICATIONS_MAX];
     enum status st = session_check_replication(s, "use replication slots", err);
 
-    return st == ST_OK ? find_publications(s, names->items, names->n, ids, err) : st;
+    TRY(st);
+    TRY(find_publications(s, names->items, names->n, ids, err));
+    session_use_last_roles(s); /* the audit log needs today's grants for a superuser too */
+out:
+    return st;
 }
 
 /* Returns the slot's row as it is once it streams these publications. */
@@ -97,15 +101,6 @@ out:
     return st;
 }
 
-static void audit_table(void *session, const struct catalog *then, uint32_t id)
-{
-    const struct session *s = session;
-    struct audit_trail *t = audit_trail_new(s);
-
-    audit_trail_note(t, catalog_object_by_id(s->who.by, id) != NULL ? s->who.by : then, id);
-    audit_trail_free(t);
-}
-
 enum status slots_open_decoder(struct session *s, struct held_slot *h,
                                const struct output_options *output, struct decoder_options o,
                                struct decoder **out, struct err *err)
@@ -133,7 +128,7 @@ enum status slots_open_decoder(struct session *s, struct held_slot *h,
     o.source.publications = row.publications;
     o.source.publications.ids = ids;
     o.binary = output->binary;
-    o.on_table = audit_table;
+    o.on_table = session_audit_slot;
     o.check_table = refuse_policies;
     o.on_table_arg = s;
     TRY(decoder_open(&o, out, err));

@@ -350,13 +350,25 @@ void audit_trail_free(void *trail)
     free(t);
 }
 
-void session_audit_changes(void *session, uint32_t table)
+bool session_audit_slot(void *session, const struct catalog *then, uint32_t table)
 {
     const struct session *s = session;
-    struct audit_trail *t = audit_trail_new(s);
+    const struct catalog *c = catalog_object_by_id(s->who.by, table) != NULL ? s->who.by : then;
+    struct audit_trail *t;
 
-    audit_trail_note(t, s->who.by, table);
+    if (s->db->opts.audit == NULL)
+        return true;
+    if (!audits_reads(c, s->db->opts.audit, table))
+        return false;
+    t = audit_trail_new(s);
+    audit_trail_note(t, c, table);
     audit_trail_free(t);
+    return true;
+}
+
+void session_audit_changes(void *session, uint32_t table)
+{
+    (void)session_audit_slot(session, ((const struct session *)session)->who.by, table);
 }
 
 static void say_tagged(const struct session *s, const char *tag, const struct qual_name *name,

@@ -19,6 +19,9 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table);
 void audit_trail_free(void *trail);
 /* Logs that a change stream reads the table. */
 void session_audit_changes(void *session, uint32_t table);
+/* The same for a table that may exist only in `then`. Returns false if it is not audited, but may
+ * come to be. */
+bool session_audit_slot(void *session, const struct catalog *then, uint32_t table);
 
 /* Writes these fields as a line of the server log, but not to the audit stream. */
 void session_log_audit(const struct session *s, const char *what);

@@ -20,6 +20,7 @@ struct queued {
 struct described {
     uint32_t id;
     uint64_t definition; /* as in applied_change */
+    bool is_noted;       /* on_table has returned true */
 };
 
 struct decoder {
@@ -81,8 +82,9 @@ static void end_message(struct decoder *d, tstamp lsn)
     *ARRAY_PUSH(&d->queue) = (struct queued){lsn, d->bytes.len};
 }
 
-/* Returns false if the table was described already. */
-static bool note_described(struct decoder *d, const struct applied_change *change, uint32_t id)
+/* Returns false if the table was described already. *out is valid until the next call. */
+static bool note_described(struct decoder *d, const struct applied_change *change, uint32_t id,
+                           struct described **out)
 {
     /* An earlier definition belongs to its commit, whichever catalog has its types. */
     tstamp version = change->definition != 0 ? change->ts : change->catalog->from;
@@ -99,6 +101,7 @@ static bool note_described(struct decoder *d, const struct applied_change *chang
             bool differs = known->definition != change->definition;
 
             known->definition = change->definition;
+            *out = known;
             return differs;
         }
         if (known->id < id)
@@ -109,17 +112,21 @@ static bool note_described(struct decoder *d, const struct applied_change *chang
     (void)ARRAY_PUSH(&d->described);
     memmove(&d->described.items[low + 1], &d->described.items[low],
             (d->described.n - 1 - low) * sizeof *d->described.items);
-    d->described.items[low] = (struct described){id, change->definition};
+    d->described.items[low] = (struct described){id, change->definition, false};
+    *out = &d->described.items[low];
     return true;
 }
 
 static void describe(struct decoder *d, const struct applied_change *change, const struct table *t)
 {
     const struct catalog *c = change->catalog;
+    struct described *known;
+    const bool is_new = note_described(d, change, t->id, &known);
 
-    if (!note_described(d, change, t->id))
+    if (is_new || !known->is_noted)
+        known->is_noted = d->o.on_table(d->o.on_table_arg, c, t->id);
+    if (!is_new)
         return;
-    d->o.on_table(d->o.on_table_arg, c, t->id);
     for (size_t i = 0; i < t->n_columns; i++) {
         /* A truncation needs no type, and its catalog may lack one that the commit drops. */
         if (!pgoutput_needs_type(&t->columns[i]) ||

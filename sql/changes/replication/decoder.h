@@ -16,8 +16,9 @@ struct decoder;
 struct decoder_options {
     struct apply_order_options source; /* `after` is the LSN at which to start */
     bool binary;
-    /* Runs when a table is described. `then` is the catalog of the change. */
-    void (*on_table)(void *arg, const struct catalog *then, uint32_t id);
+    /* Runs when a table is described, and before its later changes until it returns true. `then` is
+     * the catalog of the change. */
+    bool (*on_table)(void *arg, const struct catalog *then, uint32_t id);
     /* Runs before each change of a table, as of that change. An error ends the call. `dropped` is
      * its cache, which lasts as long as the decoder. */
     enum status (*check_table)(void *arg, const struct applied_change *c,
