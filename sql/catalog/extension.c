@@ -34,6 +34,13 @@ static bool is_visible(const struct catalog *c, const struct search_path *path,
     return false;
 }
 
+bool extension_is_lent(const struct catalog *c, const struct object *installed)
+{
+    const struct object *mark = catalog_object(c, installed->id, LENT_EXTENSION_OBJECT);
+
+    return mark != NULL && strcmp(mark->comment, extension_schema_name(c, installed)) == 0;
+}
+
 bool extension_is_visible(const struct catalog *c, const struct search_path *path,
                           const struct extension *e, const char *schema)
 {

@@ -20,6 +20,11 @@ struct installation {
 /* Returns NULL if it is built in or not installed, or if e is NULL. */
 const struct object *extension_installed(const struct catalog *c, const struct extension *e);
 const char *extension_schema_name(const struct catalog *c, const struct object *installed);
+/* A copy of a dropped schema installs the extensions that went with it. A hidden comment on each
+ * holds the copy's name. While the schema has that name, whoever needs the extension takes it out,
+ * so that nothing in use comes to depend on the copy. */
+#define LENT_EXTENSION_OBJECT "k0lent"
+bool extension_is_lent(const struct catalog *c, const struct object *installed);
 /* Is it installed in this schema; or, if that is NULL, in one on the path? */
 bool extension_is_visible(const struct catalog *c, const struct search_path *path,
                           const struct extension *e, const char *schema);

@@ -1,9 +1,10 @@
-/* CREATE, DROP and COMMENT ON EXTENSION. All extensions are "trusted" in PostgreSQL's sense. */
+/* The statements on extensions. All extensions are "trusted" in PostgreSQL's sense. */
 #include "sql/ddl/ddl_extension.h"
 
 #include <string.h>
 
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/ast_extension.h"
@@ -30,30 +31,44 @@ static enum status find_schema(const struct change *c, const char *name, uint32_
                         : reject_no_schema(name, 0, err);
 }
 
+static enum status check_version(const struct extension *e, const char *version, struct err *err)
+{
+    if (version == NULL || strcmp(version, e->version) == 0)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
+                   "extension \"%s\" has no version \"%s\", only \"%s\"", e->name, version,
+                   e->version);
+}
+
+static enum status check_type_name(const struct change *c, const struct installation *x,
+                                   struct err *err)
+{
+    const struct object *namesake =
+        x->of->type == TYPE_UNKNOWN || x->schema == 0
+            ? NULL
+            : catalog_object(c->catalog, x->schema, type_info(x->of->type)->name);
+
+    if (namesake == NULL || !object_is_type(namesake))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
+                   namesake->name);
+}
+
 static enum status check_installable(const struct change *c, const struct extension_stmt *s,
                                      struct installation *io, struct err *err)
 {
     const struct object database = rights_database(c->catalog);
-    const struct extension *e = io->of;
     struct txn_patience how = ddl_patience(c->env);
-    const struct object *namesake;
     enum status st;
 
-    if (s->version != NULL && strcmp(s->version, e->version) != 0)
-        return err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
-                       "extension \"%s\" has no version \"%s\", only \"%s\"", e->name, s->version,
-                       e->version);
+    TRY(check_version(io->of, s->version, err));
     TRY(find_schema(c, s->schema, &io->schema, err));
     if (!ddl_is_free(c))
         TRY(rights_check(c->catalog, c->owner, &database, RIGHT_CREATE, err));
-    namesake = e->type == TYPE_UNKNOWN || io->schema == 0
-                   ? NULL
-                   : catalog_object(c->catalog, io->schema, type_info(e->type)->name);
-    if (namesake != NULL && object_is_type(namesake))
-        return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
-                       namesake->name);
+    TRY(check_type_name(c, io, err));
     st = cluster_require(c->env->space,
-                         e->type == TYPE_HSTORE ? FEATURE_HSTORE : FEATURE_EXTENSIONS, &how, err);
+                         io->of->type == TYPE_HSTORE ? FEATURE_HSTORE : FEATURE_EXTENSIONS, &how,
+                         err);
 out:
     return st;
 }
@@ -85,8 +100,28 @@ out:
     return st;
 }
 
+static enum status move(struct change *c, const struct object *was, const struct installation *to,
+                        uint32_t owner, struct err *err)
+{
+    struct object o = *was;
+    enum status st;
+
+    o.version++;
+    o.owner = owner;
+    o.extension = to;
+    TRY(check_shadowed(c, to->of, err));
+    c->changed = true;
+    TRY(ddl_put_object(c, &o, err));
+    if (catalog_object(c->catalog, o.id, LENT_EXTENSION_OBJECT) != NULL)
+        TRY(ddl_put_text(c, OBJECT_COMMENT, o.id, LENT_EXTENSION_OBJECT, NULL, err));
+    st = ddl_check_meanings(c, was, err);
+out:
+    return st;
+}
+
+/* `lent` is the installation in a copy, or NULL. */
 static enum status install(struct change *c, const struct extension_stmt *s,
-                           const struct extension *e, struct err *err)
+                           const struct extension *e, const struct object *lent, struct err *err)
 {
     struct installation x = {e, c->env->database != 0 ? c->env->database : CATALOG_THE_DATABASE, 0};
     struct object o = {.kind = OBJECT_EXTENSION,
@@ -111,6 +146,8 @@ static enum status install(struct change *c, const struct extension_stmt *s,
     if (e->type == TYPE_CITEXT && c->catalog->stores_bytes) /* it would fold bytes as letters */
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "extension \"citext\" is not supported in a database in SQL_ASCII");
+    if (lent != NULL)
+        return move(c, lent, &x, c->owner, err);
     TRY(check_shadowed(c, e, err));
     TRY(ddl_take_id(c, &o.id, err));
     TRY(ddl_put_object(c, &o, err));
@@ -123,14 +160,18 @@ static enum status create(struct change *c, const struct extension_stmt *s, stru
 {
     const struct ident *name = &s->names.items[0];
     const struct extension *e = extension_named(name->name);
+    const struct object *installed = extension_installed(c->catalog, e);
 
     if (e == NULL) {
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "extension \"%s\" is not available", name->name);
         return err_hint(err, "pg_available_extensions lists those that are.");
     }
-    if (!extension_is_built_in(e) && extension_installed(c->catalog, e) == NULL)
-        return install(c, s, e, err);
+    /* A restore that fails drops what it has staged, and would take the copy's columns along. */
+    if (!extension_is_built_in(e) &&
+        (installed == NULL || (extension_is_lent(c->catalog, installed) &&
+                               (s->schema == NULL || !is_staging_name(s->schema)))))
+        return install(c, s, e, installed, err);
     if (!s->conditional)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "extension \"%s\" already exists",
                        e->name);
@@ -179,6 +220,47 @@ out:
     return st;
 }
 
+static enum status set_schema(struct change *c, const struct extension_stmt *s, struct err *err)
+{
+    const char *name = s->names.items[0].name;
+    const struct object *o;
+    struct installation to;
+    enum status st;
+
+    if (is_built_in(name))
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "extension \"%s\" does not support SET SCHEMA", name);
+    TRY(find_own(c, name, &o, err));
+    to = *o->extension;
+    TRY(find_schema(c, s->schema, &to.schema, err));
+    if (to.schema == 0 && !ddl_is_free(c))
+        return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                       "permission denied for schema pg_catalog");
+    if (to.schema != 0)
+        TRY(ddl_check_create_in(c, c->owner, to.schema, err));
+    TRY(check_type_name(c, &to, err));
+    st = move(c, o, &to, o->owner, err);
+out:
+    return st;
+}
+
+/* Each extension has only one version. */
+static enum status update(struct change *c, const struct extension_stmt *s, struct err *err)
+{
+    const char *name = s->names.items[0].name;
+    const struct extension *e = extension_named(name);
+    const struct object *o;
+    enum status st;
+
+    if (!is_built_in(name))
+        TRY(find_own(c, name, &o, err));
+    TRY(check_version(e, s->version, err));
+    ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
+               "version \"%s\" of extension \"%s\" is already installed", e->version, name);
+out:
+    return st;
+}
+
 /* Dumps comment on the built-in extensions too, and must load. */
 static enum status comment(struct change *c, const struct extension_stmt *s, struct err *err)
 {
@@ -200,9 +282,13 @@ out:
 
 enum status ddl_extension(struct change *c, const void *stmt, struct err *err)
 {
+    static enum status (*const run[])(struct change *, const struct extension_stmt *,
+                                      struct err *) = {[EXTENSION_CREATE] = create,
+                                                       [EXTENSION_DROP] = drop,
+                                                       [EXTENSION_COMMENT] = comment,
+                                                       [EXTENSION_SET_SCHEMA] = set_schema,
+                                                       [EXTENSION_UPDATE] = update};
     const struct extension_stmt *s = stmt;
 
-    return s->verb == EXTENSION_CREATE ? create(c, s, err)
-           : s->verb == EXTENSION_DROP ? drop(c, s, err)
-                                       : comment(c, s, err);
+    return run[s->verb](c, s, err);
 }

@@ -1,5 +1,5 @@
 /*
- * ddl_extension.h - installing and removing extensions. For sql/ddl only.
+ * ddl_extension.h - installing, moving and removing extensions. For sql/ddl only.
  */
 #ifndef MRD_SQL_DDL_DDL_EXTENSION_H
 #define MRD_SQL_DDL_DDL_EXTENSION_H

@@ -1,4 +1,4 @@
-/* CREATE, DROP and COMMENT ON EXTENSION, read word by word. */
+/* CREATE, ALTER, DROP and COMMENT ON EXTENSION, read word by word. */
 #include <string.h>
 
 #include "lemon/parse.h"
@@ -9,8 +9,9 @@ bool extension_stmt_begins(const struct token *first, struct lexer lx)
 {
     struct token t;
 
-    if (first->kind == TK_COMMENT ? lex_next(&lx, &t, NULL) != ST_OK || t.kind != TK_ON
-                                  : first->kind != TK_CREATE && first->kind != TK_DROP)
+    if (first->kind == TK_COMMENT
+            ? lex_next(&lx, &t, NULL) != ST_OK || t.kind != TK_ON
+            : first->kind != TK_CREATE && first->kind != TK_ALTER && first->kind != TK_DROP)
         return false;
     return lex_next(&lx, &t, NULL) == ST_OK && t.kind == TK_ID && strcmp(t.str, "extension") == 0;
 }
@@ -30,6 +31,21 @@ static void take_create(struct words *w, struct extension_stmt *s)
             s->version = words_option_value(w);
         else if (!words_accept(w, "cascade")) /* no extension requires another */
             break;
+    }
+}
+
+static void take_alter(struct words *w, struct extension_stmt *s)
+{
+    s->names = ident_add(w->p, s->names, words_name(w));
+    if (words_accept_both(w, "set", "schema")) {
+        s->verb = EXTENSION_SET_SCHEMA;
+        s->schema = words_name(w).name;
+    } else if (words_are(w, "add", NULL) || words_are(w, "drop", NULL)) {
+        words_refuse_later(w, "changing the members of an extension");
+    } else {
+        s->verb = EXTENSION_UPDATE;
+        words_expect(w, "update");
+        s->version = words_accept(w, "to") ? words_option_value(w) : NULL;
     }
 }
 
@@ -60,6 +76,8 @@ enum status extension_stmt_read(struct parser *p, struct lexer *lx, struct token
     TRY(words_read(&w, lx, first, out_last, out_more));
     if (first.kind == TK_CREATE)
         take_create(&w, s);
+    else if (first.kind == TK_ALTER)
+        take_alter(&w, s);
     else if (first.kind == TK_DROP)
         take_drop(&w, s);
     else

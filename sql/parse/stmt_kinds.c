@@ -93,7 +93,9 @@ static const char *const collation_tags[] = {[COLLATION_CREATE] = "CREATE COLLAT
                                              [COLLATION_REFRESH] = "ALTER COLLATION"};
 static const char *const extension_tags[] = {[EXTENSION_CREATE] = "CREATE EXTENSION",
                                              [EXTENSION_DROP] = "DROP EXTENSION",
-                                             [EXTENSION_COMMENT] = "COMMENT"};
+                                             [EXTENSION_COMMENT] = "COMMENT",
+                                             [EXTENSION_SET_SCHEMA] = "ALTER EXTENSION",
+                                             [EXTENSION_UPDATE] = "ALTER EXTENSION"};
 
 static const char *alter_table_tag(const struct alter_table_stmt *s)
 {
