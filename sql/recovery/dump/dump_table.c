@@ -553,9 +553,6 @@ static void put_placement(const struct dumper *d, const struct object *o)
     if (own != NULL && !follows_parent)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s SET PLACEMENT (%s)", dump_name(d, o),
                   placement_on_one_line(own, d->mem));
-    /* Without the policy, changes = on has given the table a history of its own. */
-    if (!follows_parent && t->changes && t->history_ns == 0 && place_history_ns(own) != 0)
-        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s RESET (history)", dump_name(d, o));
     for (const struct index *ix = t->indexes + 1; ix < t->indexes + t->n_indexes; ix++) {
         const struct place place = {.table = t, .index = ix};
 
@@ -580,6 +577,21 @@ static void put_deferred_interleaving(const struct dumper *d, const struct objec
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER CONSTRAINT %s DEFERRABLE%s",
                   dump_name(d, o), dump_ident(k->name, d->mem),
                   k->foreign->deferred ? " INITIALLY DEFERRED" : "");
+}
+
+/* changes = on gives a new table a history of its own, unless the database's policy has one. */
+static void put_history_reset(const struct dumper *d, const struct object *o)
+{
+    const struct catalog *c = d->catalog;
+    const struct table *t = o->table;
+
+    if (!t->changes || t->history_ns != 0 || interleaving(d, t) != NULL)
+        return;
+    if (place_history_ns(place_own(c, &(struct place){.table = place_root(c, t)})) != 0
+            ? !d->o->omit_placement
+            : !t->changes_implied && t->n_levels == 0 && t->partitioning == NULL &&
+                  place_history_ns(place_own(c, &(struct place){.table = NULL})) == 0)
+        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s RESET (history)", dump_name(d, o));
 }
 
 static void put_replica_identity(const struct dumper *d, const struct object *o)
@@ -652,6 +664,7 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
     put_replica_identity(d, o);
     if (!d->o->omit_placement)
         put_placement(d, o);
+    put_history_reset(d, o);
 }
 
 bool dump_is_attached(const struct dumper *d, const struct table *t)
