@@ -167,6 +167,22 @@ static enum status warn_of_unread_backup(struct restore_run *run, const char *wh
     return job_task_check(run->task, err);
 }
 
+/* The restore warns of those sequences in any case, so a damaged backup needs no other warning. */
+static enum status look_before_drops(struct restore_run *run, const char *cluster_id,
+                                     const struct restore_source *newest, struct err *err)
+{
+    struct backup_folder folder = {.cluster_id = cluster_id,
+                                   .cancel = job_task_stop_flag(run->task)};
+    enum status st;
+
+    TRY(destinations_find(backups_destinations(run->db->opts.backups), run->request.destination,
+                          &folder.destination, err));
+    if (later_positions_before_drops(&run->later, &folder, run->request.ts, newest, err) != ST_OK)
+        st = job_task_check(run->task, err);
+out:
+    return st;
+}
+
 /* A later backup that cannot be read must not keep an earlier one from being restored. */
 static enum status look_at_newest_backup(struct restore_run *run, const char *folder,
                                          bool is_foreign, const struct txn_patience *how,
@@ -181,6 +197,8 @@ static enum status look_at_newest_backup(struct restore_run *run, const char *fo
     st = open_as_it_was(run->db, &newest, how, &source, err);
     if (st == ST_OK && source->ts > run->request.ts) {
         st = later_positions_from(&run->later, source, err);
+        if (st == ST_OK)
+            st = look_before_drops(run, folder, source, err);
         if (is_foreign) /* no history tells what happened in between */
             later_positions_doubt_changed(&run->later, source->all);
     }

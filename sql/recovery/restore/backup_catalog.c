@@ -139,8 +139,9 @@ static enum status edit_of(const struct backup_record *record, size_t prefix_len
     return ST_OK;
 }
 
-/* The row is empty if the backup has none. */
-static enum status read_version_row(struct backup_reader *r, struct buf *out, struct err *err)
+/* If the backup has none, the row is empty and *out_ts is the reader's time. */
+static enum status read_version_row(struct backup_reader *r, struct buf *out, tstamp *out_ts,
+                                    struct err *err)
 {
     struct buf start = {0}, end = {0};
     struct backup_record record;
@@ -155,6 +156,8 @@ static enum status read_version_row(struct backup_reader *r, struct buf *out, st
     st = backup_scan_next(scan, &record, err);
     if (st == ST_OK)
         buf_assign(out, record.value);
+    if (out_ts != NULL)
+        *out_ts = st == ST_OK ? record.ts : backup_reader_time(r);
     backup_scan_close(scan);
     buf_fini(&start);
     buf_fini(&end);
@@ -164,9 +167,18 @@ static enum status read_version_row(struct backup_reader *r, struct buf *out, st
 static enum status read_text_rules(struct backup_reader *r, enum text_rules *out, struct err *err)
 {
     struct buf row = {0};
-    enum status st = read_version_row(r, &row, err);
+    enum status st = read_version_row(r, &row, NULL, err);
 
     *out = version_row_text_rules(buf_bytes(&row));
+    buf_fini(&row);
+    return st;
+}
+
+enum status backup_catalog_since(struct backup_reader *r, tstamp *out, struct err *err)
+{
+    struct buf row = {0};
+    enum status st = read_version_row(r, &row, out, err);
+
     buf_fini(&row);
     return st;
 }
@@ -181,7 +193,7 @@ enum status backup_check_consistent(struct backup_reader *r, struct err *err)
 
     if (n == 0 || backup_reader_time(r) >= all[n - 1].to)
         return ST_OK;
-    TRY(read_version_row(r, &row, err));
+    TRY(read_version_row(r, &row, NULL, err));
     if (!cluster_mode_is_loading(
             catalog_mark_mode(&(struct catalog_mark){.row = buf_bytes(&row)}).kind))
         goto out;

@@ -12,6 +12,8 @@
 /* Returns a reference to the catalog of all databases at the reader's timestamp. */
 enum status backup_catalog_load(struct backup_reader *r, struct catalog **out,
                                 struct err *err) MRD_CHECKED;
+/* Finds a time from which on that catalog has not changed. */
+enum status backup_catalog_since(struct backup_reader *r, tstamp *out, struct err *err) MRD_CHECKED;
 
 /* Returns what a backup of one database holds of the catalog: the database's own objects, the names
  * of the roles that they name, and the cluster's placement. It is a property of the manifest. */

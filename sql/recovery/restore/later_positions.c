@@ -1,10 +1,15 @@
 #include "sql/recovery/restore/later_positions.h"
 
+#include <stdlib.h>
+
+#include "base/check.h"
 #include "base/clock.h"
+#include "recovery/format/listing.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/recovery/restore/sequences.h"
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
+enum { PROBES_MAX = 64 };           /* states of the backups that are opened */
 enum { RESETS_MAX = 20 };           /* of one sequence; each takes a binary search over time */
 
 struct later_positions later_positions_of(const struct restore_spec *r, const struct catalog *all,
@@ -337,6 +342,69 @@ enum status later_positions_from(struct later_positions *p, struct restore_sourc
                                  struct err *err)
 {
     return note_all(p, &(struct step){.at = later, .same_cluster = true}, err);
+}
+
+/* The drop of a sequence lies after `low`, and no later than just after `high`. */
+struct drop_bounds {
+    tstamp low, high;
+};
+
+/* Notes the last restorable state up to `wanted`, and narrows the bounds of all sequences by it. */
+static enum status probe(struct later_positions *all, struct drop_bounds *bounds,
+                         const struct backup_folder *folder, tstamp from, tstamp wanted,
+                         struct err *err)
+{
+    struct restore_source *at = NULL;
+    struct arena mem;
+    tstamp ts = 0, since = 0;
+    enum status st;
+
+    arena_init(&mem, 0);
+    TRY(backup_last_time(folder, wanted, &mem, &ts, err));
+    if (ts > from) {
+        TRY(restore_source_backup(folder, ts, 0, &at, err));
+        TRY(restore_source_schema_since(at, &since, err));
+        TRY(later_positions_from(all, at, err));
+    }
+    for (size_t i = 0; i < all->n; i++) {
+        if (at == NULL || catalog_object_by_id(at->all, all->items[i].of.sequence->id) != NULL)
+            bounds[i].low = wanted > bounds[i].low ? wanted : bounds[i].low;
+        else if (since <= bounds[i].high)
+            bounds[i].high = since - 1;
+    }
+out:
+    restore_source_close(at);
+    arena_fini(&mem);
+    return st;
+}
+
+/* A drop is a schema change. So the search alternates between trying the moment before the earliest
+ * change after which the sequence is known to be gone, and halving the time that is left. */
+enum status later_positions_before_drops(struct later_positions *all,
+                                         const struct backup_folder *folder, tstamp from,
+                                         const struct restore_source *newest, struct err *err)
+{
+    struct drop_bounds *bounds = xcalloc(all->n + 1, sizeof *bounds);
+    int n_probes = 0;
+    tstamp since = 0;
+    enum status st;
+
+    TRY(restore_source_schema_since(newest, &since, err));
+    for (size_t i = 0; i < all->n; i++) {
+        const struct later_position *p = &all->items[i];
+
+        if (p->is_restored && !p->is_seen &&
+            catalog_object_by_id(newest->all, p->of.sequence->id) == NULL)
+            bounds[i] = (struct drop_bounds){from, since - 1};
+    }
+    for (const struct drop_bounds *b = bounds; b < bounds + all->n; b++) {
+        for (bool halves = false; b->low < b->high && n_probes++ < PROBES_MAX; halves = !halves)
+            TRY(probe(all, bounds, folder, from,
+                      halves ? b->high - (b->high - b->low) / 2 : b->high, err));
+    }
+out:
+    free(bounds);
+    return st;
 }
 
 void later_positions_doubt_changed(struct later_positions *all, const struct catalog *later)

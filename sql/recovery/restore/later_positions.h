@@ -41,6 +41,12 @@ enum status later_positions_from_history(struct later_positions *p, const struct
 /* Adds their positions in a later state of the source's cluster. */
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err) MRD_CHECKED;
+/* Adds the last positions that the folder has of those which were dropped between `from` and
+ * `newest`, a state of its backups, unless the history has shown them. */
+enum status later_positions_before_drops(struct later_positions *all,
+                                         const struct backup_folder *folder, tstamp from,
+                                         const struct restore_source *newest,
+                                         struct err *err) MRD_CHECKED;
 /* Doubts the restored sequences that `later`, a catalog of the source's cluster, lacks or has in
  * another version. Their last positions before that are unknown. */
 void later_positions_doubt_changed(struct later_positions *all, const struct catalog *later);

@@ -71,6 +71,9 @@ enum status restore_load_catalog(struct txn_space *space, tstamp ts, const struc
 enum status restore_source_backup(const struct backup_folder *folder, tstamp ts,
                                   int64_t deadline_mono_ns, struct restore_source **out,
                                   struct err *err) MRD_CHECKED;
+/* For such a source, whose catalog has no version: a time from which on that has not changed. */
+enum status restore_source_schema_since(const struct restore_source *s, tstamp *out,
+                                        struct err *err) MRD_CHECKED;
 /* The newest backups, with the later rows that `meridian recover export` has salvaged. */
 enum salvaged_rows {
     SALVAGED_CONSISTENT, /* each table at the newest time that all of its tablets have */

@@ -31,6 +31,12 @@ struct salvaged_table restore_source_salvaged(const struct restore_source *s, co
                          t->n_levels > 0 ? t->levels[0].table : t->id);
 }
 
+enum status restore_source_schema_since(const struct restore_source *s, tstamp *out,
+                                        struct err *err)
+{
+    return backup_catalog_since(((const struct backups_source *)s)->reader, out, err);
+}
+
 static struct backup_scan *open_scan(struct backups_source *b, struct key_span span)
 {
     if (b->time_by_table && b->table != NULL)
