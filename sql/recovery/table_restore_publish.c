@@ -2,6 +2,7 @@
  * Gives staged objects their names, and other objects the parts that depended on them. The indexes
  * and sequences of tables are renamed where needed.
  */
+#include "base/arena_array.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/function.h"
@@ -16,8 +17,16 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
-struct move {
+/* Parts are added by statements, so those must use the names that restored relations have got. */
+struct published {
     struct restore_run *run;
+    struct new_name *names; /* in run->mem; only those that differ from the source's */
+    size_t n_names;
+    struct catalog *then; /* run->then with them, once all have moved; a reference */
+};
+
+struct move {
+    struct published *p;
     const struct table *was; /* at the source */
     const char *staging;
     struct qual_name to;
@@ -25,7 +34,7 @@ struct move {
 
 static bool is_taken(const struct move *m, const char *schema_name, const char *name)
 {
-    const struct catalog *c = m->run->session->catalog;
+    const struct catalog *c = m->p->run->session->catalog;
     uint32_t schema = catalog_schema(c, schema_name);
     const struct index *ix;
 
@@ -33,15 +42,18 @@ static bool is_taken(const struct move *m, const char *schema_name, const char *
            (catalog_object(c, schema, name) != NULL || catalog_index(c, schema, name, &ix) != NULL);
 }
 
-/* With AS orders_old, orders_pkey becomes orders_old_pkey. A name that is taken gets a number. */
+/* With AS orders_old, orders_pkey becomes orders_old_pkey. A copy beside the original leaves other
+ * names free too, since that may need them again. A name that is taken gets a number. */
 static const char *free_name(const struct move *m, const char *name)
 {
-    struct arena *mem = &m->run->mem;
+    struct arena *mem = &m->p->run->mem;
     size_t len = strlen(m->was->name);
     const char *stem = name, *candidate;
 
     if (strncmp(name, m->was->name, len) == 0 && name[len] == '_')
         stem = names_with_suffix(m->to.name, name + len, mem);
+    else if (m->p->run->request.inert && strcmp(m->to.schema, m->was->schema_name) == 0)
+        stem = names_with_suffix(name, "_copy", mem);
     candidate = stem;
     for (unsigned i = 1;
          strcmp(candidate, m->to.name) == 0 || is_taken(m, m->to.schema, candidate) ||
@@ -54,43 +66,64 @@ static const char *free_name(const struct move *m, const char *name)
 static enum status rename_staged(const struct move *m, const char *kind, const char *name,
                                  const char *new_name, struct err *err)
 {
-    struct arena *mem = &m->run->mem;
+    struct arena *mem = &m->p->run->mem;
 
     if (strcmp(name, new_name) == 0)
         return ST_OK;
     if (strcmp(m->was->name, m->to.name) == 0) /* clients may use the names */
-        restore_warn(m->run, "%s of table %s is restored as %s, because its name is taken", name,
+        restore_warn(m->p->run, "%s of table %s is restored as %s, because its name is taken", name,
                      m->was->name, new_name);
-    return restore_sql(m->run,
+    return restore_sql(m->p->run,
                        arena_printf(mem, "ALTER %s %s.%s RENAME TO %s", kind, m->staging,
                                     dump_ident(name, mem), dump_ident(new_name, mem)),
                        err);
 }
 
+static void note_name(const struct move *m, uint32_t id, const char *name,
+                      const char *const *indexes)
+{
+    struct published *p = m->p;
+
+    ARENA_EXTEND(&p->run->mem, p->names, p->n_names);
+    p->names[p->n_names++] = (struct new_name){id, {.schema = m->to.schema, .name = name}, indexes};
+}
+
 static enum status move_table(const struct move *m, struct err *err)
 {
-    const struct catalog *then = m->run->then;
+    const struct catalog *then = m->p->run->then;
     const struct table *t = m->was;
-    struct arena *mem = &m->run->mem;
+    struct arena *mem = &m->p->run->mem;
+    const char **indexes = arena_alloc(mem, t->n_indexes * sizeof *indexes);
+    const bool moves = strcmp(t->schema_name, m->to.schema) != 0;
+    bool differs = moves || strcmp(t->name, m->to.name) != 0;
     const struct object *staged;
     uint64_t present = 0;
     enum status st;
 
-    TRY(restore_find_staged(m->run, t->id, &staged, err));
-    for (size_t i = 0; i < t->n_indexes; i++) /* some may have been left out */
+    TRY(restore_find_staged(m->p->run, t->id, &staged, err));
+    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) /* some may have been left out */
         present |= (uint64_t)(table_index(staged->table, t->indexes[i].name) != NULL) << i;
-    for (size_t i = table_has_row_id(t); i < t->n_indexes; i++) {
+    for (size_t i = 0; i < t->n_indexes; i++) {
         const char *name = t->indexes[i].name;
 
-        if ((present >> i & 1) != 0)
-            TRY(rename_staged(m, "INDEX", name, free_name(m, name), err));
+        indexes[i] = (present >> i & 1) != 0 ? free_name(m, name) : name;
+        differs |= strcmp(indexes[i], name) != 0;
+        TRY(rename_staged(m, "INDEX", name, indexes[i], err));
     }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->sequence != NULL && o->sequence->owner == t->id)
-            TRY(rename_staged(m, "SEQUENCE", o->name, free_name(m, o->name), err));
+        const char *name;
+
+        if (o->sequence == NULL || o->sequence->owner != t->id)
+            continue;
+        name = free_name(m, o->name);
+        TRY(rename_staged(m, "SEQUENCE", o->name, name, err));
+        if (moves || strcmp(name, o->name) != 0)
+            note_name(m, o->id, name, NULL);
     }
+    if (differs)
+        note_name(m, t->id, m->to.name, indexes);
     TRY(rename_staged(m, "TABLE", t->name, m->to.name, err));
-    TRY(restore_sql_with_warnings(m->run,
+    TRY(restore_sql_with_warnings(m->p->run,
                                   arena_printf(mem, "ALTER %s %s.%s SET SCHEMA %s",
                                                t->query != NULL ? "MATERIALIZED VIEW" : "TABLE",
                                                m->staging, dump_ident(m->to.name, mem),
@@ -164,6 +197,27 @@ out:
     return st;
 }
 
+/* A copy of the schema has installed them meanwhile. */
+static enum status reclaim_extensions(struct restore_run *run, uint32_t schema, const char *name,
+                                      struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->extension == NULL || o->extension->schema != schema)
+            continue;
+        TRY(session_catalog(run->session, err));
+        if (restore_reclaims_extension(&run->request, run->session->catalog, o))
+            TRY(restore_sql(run,
+                            arena_printf(&run->mem, "ALTER EXTENSION %s SET SCHEMA %s",
+                                         dump_ident(o->name, &run->mem), name),
+                            err));
+    }
+out:
+    return st;
+}
+
 /* Publications of all tables take up a table when it becomes logged, but not when its schema gets
  * another name. */
 static enum status rename_schema(struct restore_run *run, uint32_t id, struct err *err)
@@ -176,26 +230,31 @@ static enum status rename_schema(struct restore_run *run, uint32_t id, struct er
     TRY(restore_sql(run, arena_printf(&run->mem, "ALTER SCHEMA %s RENAME TO %s", staging, name),
                     err));
     TRY(set_persistence(run, id, name, "LOGGED", err));
+    TRY(reclaim_extensions(run, id, name, err));
 out:
     return st;
 }
 
 /* The part is printed for the name that its table has today. */
-static enum status print_part(struct restore_run *run, struct dependent d, const char **out,
+static enum status print_part(const struct published *p, struct dependent d, const char **out,
                               struct err *err)
 {
+    struct restore_run *run = p->run;
     struct dump_options o = restore_dump_options(run);
     struct catalog *c = NULL;
     struct session_names saved;
     enum status st = ST_OK;
 
     if (d.renamed.schema != NULL) {
-        TRY(staging_renamed_catalog(run->source->all, &run->request, d.object->id, &d.renamed, &c,
+        struct new_name *names = ARENA_COPY(&run->mem, p->names, p->n_names, 1);
+
+        names[p->n_names] = (struct new_name){d.object->id, d.renamed, NULL};
+        TRY(staging_renamed_catalog(run->source->all, &run->request, names, p->n_names + 1, &c,
                                     err));
         d.object = catalog_object_by_id(c, d.object->id);
         d.item = d.item != NULL ? catalog_object_by_id(c, d.item->id) : NULL;
     } else {
-        c = catalog_ref(run->then);
+        c = catalog_ref(p->then);
     }
     o.catalog = c;
     session_enter_catalog(run->session, c, &saved);
@@ -206,14 +265,15 @@ out:
     return st;
 }
 
-static enum status complete_partitions(struct restore_run *run, const struct dependent *d,
+static enum status complete_partitions(const struct published *p, const struct dependent *d,
                                        struct err *err)
 {
+    struct restore_run *run = p->run;
     const char *sql;
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    sql = dependent_partitions_sql(d, &run->request, run->then, run->session->catalog,
+    sql = dependent_partitions_sql(d, &run->request, p->then, run->session->catalog,
                                    session_env(run->session), &run->mem);
     if (sql[0] != '\0')
         st = restore_sql(run, sql, err);
@@ -275,22 +335,25 @@ out:
     return st;
 }
 
-static enum status check_policy(struct restore_run *run, const struct dependent *d, struct err *err)
+static enum status check_policy(const struct published *p, const struct dependent *d,
+                                struct err *err)
 {
+    struct restore_run *run = p->run;
     enum status st = session_catalog(run->session, err);
     const struct catalog *now = run->session->catalog;
     const struct object *is = st == ST_OK ? catalog_object(now, d->now->id, d->item->name) : NULL;
 
-    return is == NULL ? st : restore_check_columns(run->then, d->item, now, is, &run->mem, err);
+    return is == NULL ? st : restore_check_columns(p->then, d->item, now, is, &run->mem, err);
 }
 
 /* A part that no longer holds must not keep the rows from coming back. */
-static enum status add_part(struct restore_run *run, const struct dependent *d, struct err *err)
+static enum status add_part(const struct published *p, const struct dependent *d, struct err *err)
 {
+    struct restore_run *run = p->run;
     const char *sql = NULL;
     enum status st, added;
 
-    TRY(print_part(run, *d, &sql, err));
+    TRY(print_part(p, *d, &sql, err));
     if (sql == NULL || sql[0] == '\0')
         return ST_OK;
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
@@ -298,14 +361,14 @@ static enum status add_part(struct restore_run *run, const struct dependent *d, 
     if (d->kind == DEPENDENT_MEMBERSHIP || d->kind == DEPENDENT_ATTACHMENT)
         added = restore_sql_with_warnings(run, sql, err);
     else if (d->kind == DEPENDENT_INDEX)
-        added = restore_build_index(run, sql, run->then, d->object->table,
+        added = restore_build_index(run, sql, p->then, d->object->table,
                                     &d->object->table->indexes[d->at], d->now->id, err);
     else
-        added = restore_index_sql(run, sql, run->then, d->object->table, NULL, err);
+        added = restore_index_sql(run, sql, p->then, d->object->table, NULL, err);
     if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
-        added = check_policy(run, d, err);
+        added = check_policy(p, d, err);
     if (added == ST_OK)
-        added = complete_partitions(run, d, err);
+        added = complete_partitions(p, d, err);
     TRY(end_attempt(run, added, d, "is not restored", err));
     if (added == ST_OK && d->kind == DEPENDENT_CONSTRAINT)
         TRY(validate_check(run, d, err));
@@ -341,7 +404,7 @@ static bool references_above(const struct catalog *then, const struct table *t,
 
 /* An attached partition gets its table's foreign keys, so the partitions that those refer to are
  * attached before it. */
-static enum status add_in_order(struct restore_run *run, struct dependents all, size_t at,
+static enum status add_in_order(const struct published *p, struct dependents all, size_t at,
                                 bool *is_added, struct err *err)
 {
     const struct dependent *d = &all.items[at];
@@ -354,16 +417,17 @@ static enum status add_in_order(struct restore_run *run, struct dependents all, 
         const struct dependent *other = &all.items[i];
 
         if (other->kind == DEPENDENT_ATTACHMENT && other->object != d->object &&
-            references_above(run->then, d->object->table, other->object->table))
-            TRY(add_in_order(run, all, i, is_added, err));
+            references_above(p->then, d->object->table, other->object->table))
+            TRY(add_in_order(p, all, i, is_added, err));
     }
-    st = add_part(run, d, err);
+    st = add_part(p, d, err);
 out:
     return st;
 }
 
-static enum status add_dependents(struct restore_run *run, struct err *err)
+static enum status add_dependents(const struct published *p, struct err *err)
 {
+    struct restore_run *run = p->run;
     struct catalog *now = NULL;
     struct dependents all;
     bool *is_added;
@@ -371,12 +435,12 @@ static enum status add_dependents(struct restore_run *run, struct err *err)
 
     TRY(session_catalog(run->session, err));
     now = catalog_ref(run->session->catalog); /* the list points into it */
-    all = restore_find_dependents(&run->request, run->then, now, &run->mem);
+    all = restore_find_dependents(&run->request, p->then, now, &run->mem);
     is_added = arena_zalloc(&run->mem, all.n + 1);
     for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
         for (size_t i = 0; i < all.n; i++) {
-            if (round_of(run->then, &all.items[i]) == round)
-                TRY(add_in_order(run, all, i, is_added, err));
+            if (round_of(p->then, &all.items[i]) == round)
+                TRY(add_in_order(p, all, i, is_added, err));
         }
     }
     /* Some were lost after the job began. The statement passes on only the new warnings. */
@@ -416,10 +480,11 @@ static const char *spare_schema(struct restore_run *run, const struct table *t)
 }
 
 /* It goes to its parent if that schema has a new name, or if its own place is not free. */
-static enum status move_outside_partition(struct restore_run *run, const struct table *t,
+static enum status move_outside_partition(struct published *p, const struct table *t,
                                           struct err *err)
 {
-    struct move m = {run,
+    struct restore_run *run = p->run;
+    struct move m = {p,
                      t,
                      staging_schema(run->job, t->schema, &run->mem),
                      {.schema = t->schema_name, .name = t->name}};
@@ -442,9 +507,10 @@ out:
 }
 
 /* The index of a partitioned table creates those of its partitions. */
-static enum status add_missing_indexes(struct restore_run *run, const struct object *was,
+static enum status add_missing_indexes(const struct published *p, const struct object *was,
                                        struct err *err)
 {
+    struct restore_run *run = p->run;
     const struct table *t = was->table;
     struct catalog *now = NULL;
     enum status st = ST_OK;
@@ -455,13 +521,13 @@ static enum status add_missing_indexes(struct restore_run *run, const struct obj
         TRY(session_catalog(run->session, err));
         catalog_unref(now);
         d.found_in = now = catalog_ref(run->session->catalog);
-        d.now = restore_namesake(run->then, was, now, &run->mem);
+        d.now = restore_namesake(p->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
             restore_skips_index(&run->request, t, &t->indexes[i]) ||
             (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
             continue;
         d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);
-        TRY(add_part(run, &d, err));
+        TRY(add_part(p, &d, err));
     }
 out:
     catalog_unref(now);
@@ -499,6 +565,7 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
     const struct restore_spec *r = &run->request;
     size_t n;
     const uint32_t *schemas = staging_schemas(run->then, r, &run->mem, &n);
+    struct published p = {.run = run};
     enum status st;
 
     TRY(move_objects(run, OBJECT_FUNCTION, err));
@@ -506,7 +573,7 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
     TRY(move_objects(run, OBJECT_DOMAIN, err));
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
-        const struct move m = {run, t, staging_schema(run->job, t->schema, &run->mem),
+        const struct move m = {&p, t, staging_schema(run->job, t->schema, &run->mem),
                                restore_new_name(r, t)};
 
         if (!restore_has_schema(r, t->schema) && !restore_is_outside_partition(r, t) &&
@@ -519,17 +586,19 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
 
         if (restore_is_outside_partition(r, t))
-            TRY(move_outside_partition(run, t, err));
+            TRY(move_outside_partition(&p, t, err));
     }
     for (size_t i = r->n_schemas; i < n; i++)
         TRY(restore_sql(run,
                         arena_printf(&run->mem, "DROP SCHEMA %s",
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
+    TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
     for (size_t i = 0; restore_retries_indexes(run) && i < r->n_tables; i++)
-        TRY(add_missing_indexes(run, catalog_object_by_id(run->then, r->tables[i].source), err));
+        TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), err));
     if (r->dependents)
-        TRY(add_dependents(run, err));
+        TRY(add_dependents(&p, err));
 out:
+    catalog_unref(p.then);
     return st;
 }

@@ -75,7 +75,7 @@ static enum status begin_loading(void *arg, struct txn *t, struct err *err)
     const struct ddl_env env = restore_change_env(run);
     enum status st = restore_save(run, t, PHASE_LOAD, err);
 
-    if (st != ST_OK || !r->same_cluster || r->trial)
+    if (st != ST_OK || r->trial)
         return st;
     return staging_record_origins(&env, t, run->named, r, run->session->database, err);
 }

@@ -1,4 +1,6 @@
 /* RESTORE TABLE, SCHEMA and DATABASE: from the statement to a checked request, and its job. */
+#include <inttypes.h>
+
 #include "base/arena_array.h"
 #include "base/memory_pool.h"
 #include "placement/upgrade/cluster_rows.h"
@@ -9,6 +11,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/roles.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/pedigree.h"
@@ -476,6 +479,41 @@ static bool has_oid_columns(const struct planning *p)
     return false;
 }
 
+/* A superuser's restore is not refused, but it may stop a tenant's writes. */
+static void warn_of_quotas(struct planning *p)
+{
+    const struct restore_spec *r = &p->request;
+    struct quotas *q = p->s->db->quotas;
+    bool is_limited = quotas_limit_storage(q, p->s->database);
+
+    for (size_t i = 0; i < r->n_tables && !is_limited && quotas_limit_any(q); i++) {
+        const char *name =
+            roles_name(p->then, NULL, catalog_object_by_id(p->then, r->tables[i].source)->owner);
+        const struct object *owner = name != NULL ? roles_find(p->now, NULL, name) : NULL;
+
+        is_limited = owner != NULL && quotas_limit_storage(q, owner->id);
+    }
+    if (is_limited)
+        warn(p, "the copy counts against a storage quota, above which the tenant cannot write; see "
+                "SHOW QUOTAS");
+}
+
+/* Whoever drops the result to try again would otherwise undo that drop, which has no dependents. */
+static void advise_dependents(struct planning *p)
+{
+    const struct dependents all = restore_find_dependents(&p->request, p->then, p->now, &p->mem);
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.items[i].kind == DEPENDENT_LOST)
+            continue;
+        session_notice(p->s, SQLSTATE_OK, "NOTICE",
+                       "to get those too, drop what is restored now, and restore it AS OF SYSTEM "
+                       "TIME %" PRId64 " WITH (dependents)",
+                       p->request.ts);
+        return;
+    }
+}
+
 static enum status check_request(struct planning *p, struct err *err)
 {
     const struct dump_options then = {.catalog = p->then, .env = &p->s->env, .mem = &p->mem};
@@ -514,6 +552,12 @@ static enum status check_request(struct planning *p, struct err *err)
     session_leave_catalog(p->s, &saved);
     if (st == ST_OK && check.keeps_names)
         st = restore_warn_of_later_dependents(&check, err);
+    if (st != ST_OK || p->request.kind != RESTORE_TABLES)
+        goto out;
+    if (check.keeps_names && !p->request.dependents)
+        advise_dependents(p);
+    if (!check.keeps_names && !p->limited)
+        warn_of_quotas(p);
 out:
     return st;
 }

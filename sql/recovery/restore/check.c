@@ -111,7 +111,8 @@ static enum status check_labels(const struct restore_check *c, const struct obje
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                       "type %s has no label \"%s\", which it has at the source",
                       check_shown(c, then), label);
-        return err_hint(err, "Add it with ALTER TYPE ... ADD VALUE.");
+        return err_hint(
+            err, "Add it with ALTER TYPE ... ADD VALUE, or restore a copy of the whole schema.");
     }
     return ST_OK;
 }

@@ -46,6 +46,10 @@ enum status restore_check_needs(const struct restore_check *c, const struct obje
 enum status restore_check_stored_types(const struct table *was, const struct table *is,
                                        struct err *err) MRD_CHECKED;
 
+/* Does a restored schema take its extension `was` back from a copy that has it in `now`? */
+bool restore_reclaims_extension(const struct restore_spec *r, const struct catalog *now,
+                                const struct object *was);
+
 /* As TRUNCATE does, refuses to replace the rows of `t` unless those of all tables that reference it
  * are replaced too. */
 enum status restore_check_references(const struct restore_spec *r, const struct catalog *now,

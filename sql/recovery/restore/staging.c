@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "base/array.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/change.h"
@@ -243,25 +244,53 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
     return st;
 }
 
+static const struct table *with_index_names(const struct table *t, const char *const *names,
+                                            struct arena *mem)
+{
+    struct table *copy = ARENA_COPY(mem, t, 1, 0);
+    struct index *indexes = ARENA_COPY(mem, t->indexes, t->n_indexes, 0);
+
+    for (size_t i = 0; i < t->n_indexes; i++)
+        indexes[i].name = names[i];
+    copy->indexes = indexes;
+    return copy;
+}
+
 enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
-                                    uint32_t id, const struct qual_name *name, struct catalog **out,
+                                    const struct new_name *names, size_t n, struct catalog **out,
                                     struct err *err)
 {
     struct catalog *then = catalog_of_database(source_all, r->source_database);
-    struct object o = *catalog_object_by_id(source_all, id);
-    uint32_t schema = catalog_schema(then, name->schema);
+    uint32_t next_id = first_unused_id(source_all), *schemas;
     struct edits edits = {0};
     struct arena mem;
     enum status st;
 
-    catalog_unref(then);
+    if (n == 0) {
+        *out = then;
+        return ST_OK;
+    }
     arena_init(&mem, 0);
-    o.name = name->name;
-    o.schema = schema != 0 ? schema : first_unused_id(source_all);
-    add_edit(&edits, &o, &mem);
-    if (schema == 0)
-        add_schema(&edits, r, o.schema, name->schema, &mem);
+    schemas = arena_alloc(&mem, n * sizeof *schemas);
+    for (size_t i = 0; i < n; i++) {
+        struct object o = *catalog_object_by_id(source_all, names[i].id);
+
+        schemas[i] = catalog_schema(then, names[i].name.schema);
+        for (size_t k = 0; schemas[i] == 0 && k < i; k++)
+            schemas[i] = strcmp(names[k].name.schema, names[i].name.schema) == 0 ? schemas[k] : 0;
+        if (schemas[i] == 0) {
+            schemas[i] = next_id++;
+            add_schema(&edits, r, schemas[i], names[i].name.schema, &mem);
+        }
+        o.name = names[i].name.name;
+        o.schema = schemas[i];
+        if (names[i].indexes != NULL)
+            o.table = with_index_names(o.table, names[i].indexes, &mem);
+        add_edit(&edits, &o, &mem);
+    }
+    qsort(edits.items, edits.n, sizeof *edits.items, by_id);
     st = apply_edits(source_all, r, &edits, out, err);
+    catalog_unref(then);
     arena_fini(&mem);
     return st;
 }
@@ -554,14 +583,23 @@ struct origins {
 };
 
 /* No statement can name the owner of an extension, so the script has left it to the superuser. */
-static enum status return_extension(struct change *c, const struct catalog *named,
-                                    const struct object *was, struct err *err)
+static enum status complete_extension(struct change *c, const struct origins *all,
+                                      const struct object *was, struct err *err)
 {
+    const struct restore_spec *r = all->request;
     const struct object *is = extension_installed(c->catalog, was->extension->of);
-    const char *name = roles_name(named, NULL, was->owner);
+    const char *name = roles_name(all->named, NULL, was->owner);
     const struct object *owner = name != NULL ? roles_find(c->catalog, NULL, name) : NULL;
+    enum status st = ST_OK;
 
-    return is == NULL || owner == NULL ? ST_OK : ddl_give_to(c, is, owner->id, err);
+    if (is == NULL || !(r->kind == RESTORE_DATABASE || restore_spec_has(r, was->id)))
+        return ST_OK;
+    if (r->inert && r->kind != RESTORE_DATABASE)
+        TRY(ddl_put_text(c, OBJECT_COMMENT, is->id, LENT_EXTENSION_OBJECT, r->new_schema, err));
+    if (owner != NULL)
+        st = ddl_give_to(c, is, owner->id, err);
+out:
+    return st;
 }
 
 static bool has_pedigree(const struct restore_spec *r, const struct catalog *named,
@@ -585,6 +623,10 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
                                           ? restore_namesake(named, o, c->catalog, c->mem)
                                           : NULL;
 
+        if (o->extension != NULL)
+            TRY(complete_extension(c, all, o, err));
+        if (!all->request->same_cluster)
+            continue;
         if (staged != NULL && is_current)
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, PEDIGREE_OBJECT,
                              pedigree_text(named, o, staged, c->mem), err));
@@ -595,11 +637,9 @@ static enum status put_origins(struct change *c, const void *arg, struct err *er
         if (staged != NULL && o->labels == NULL)
             TRY(ddl_put_text(c, OBJECT_COMMENT, staged->id, ORIGIN_OBJECT,
                              arena_printf(c->mem, "%u", restore_origin(named, o->id)), err));
-        if (o->extension != NULL &&
-            (all->request->kind == RESTORE_DATABASE || restore_spec_has(all->request, o->id)))
-            TRY(return_extension(c, named, o, err));
     }
-    if (all->request->kind == RESTORE_DATABASE && !all->request->inert && is_current)
+    if (all->request->kind == RESTORE_DATABASE && !all->request->inert && is_current &&
+        all->request->same_cluster)
         TRY(ddl_put_text(
             c, OBJECT_COMMENT, c->env->database, ANCESTRY_OBJECT,
             database_ancestry_text(named, all->request->source_database, all->request->ts, c->mem),

@@ -27,9 +27,15 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
 enum status staging_mend(struct catalog **io_named, const struct restore_spec *r,
                          struct err *err) MRD_CHECKED;
 bool staging_shares_name(const struct table *t, const struct constraint *k);
-/* The same for the catalog in which one relation has another name and schema. */
+/* A relation of the source, as it is named today. */
+struct new_name {
+    uint32_t id;
+    struct qual_name name;
+    const char *const *indexes; /* one for each of a table's; NULL if they keep their names */
+};
+/* Returns the source's catalog of the request's database with those names; a reference. */
 enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
-                                    uint32_t id, const struct qual_name *name, struct catalog **out,
+                                    const struct new_name *names, size_t n, struct catalog **out,
                                     struct err *err) MRD_CHECKED;
 /* Replaces this cluster's earlier catalog by one in which roles have today's names, so that owners
  * and privileges stay with the same roles. The enums that the request's tables will use get today's

@@ -290,20 +290,33 @@ static void warn_of_old_schema_name(const struct restore_check *c)
     }
 }
 
+bool restore_reclaims_extension(const struct restore_spec *r, const struct catalog *now,
+                                const struct object *was)
+{
+    const struct object *is = extension_installed(now, was->extension->of);
+
+    return !r->inert && is != NULL && extension_is_lent(now, is);
+}
+
 /* Dropping the schema that has it today would take the restored columns of its types along. */
 static void warn_of_shared_extensions(const struct restore_check *c)
 {
     const struct catalog *then = c->then->catalog;
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->extension != NULL && restore_has_schema(c->request, o->extension->schema) &&
-            !restore_spec_has(c->request, o->id))
+        const struct object *is =
+            o->extension != NULL && restore_has_schema(c->request, o->extension->schema)
+                ? extension_installed(c->now, o->extension->of)
+                : NULL;
+
+        if (is != NULL && !restore_spec_has(c->request, o->id) &&
+            !restore_reclaims_extension(c->request, c->now, o))
             c->warn(c->arg,
-                    arena_printf(
-                        c->then->mem,
-                        "extension %s is not copied, so keep its schema: dropping that would drop "
-                        "the restored columns and indexes that use it",
-                        o->name));
+                    arena_printf(c->then->mem,
+                                 "extension %s is not copied, so dropping schema %s would drop the "
+                                 "restored columns and indexes that use it; ALTER EXTENSION ... "
+                                 "SET SCHEMA moves it",
+                                 o->name, extension_schema_name(c->now, is)));
     }
 }
 
@@ -589,7 +602,7 @@ void check_warn(const struct restore_check *c)
     }
     if (r->kind != RESTORE_DATABASE)
         check_warn_of_attributes(c);
-    if (r->n_schemas > 0 && !r->inert)
+    if (r->n_schemas > 0)
         warn_of_shared_extensions(c);
     if (r->n_schemas > 0 && !r->inert && r->new_schema[0] != '\0')
         warn_of_old_schema_name(c);
