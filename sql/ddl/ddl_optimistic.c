@@ -40,7 +40,7 @@ static enum status is_eligible(struct change *c, const struct object *o, bool *o
         return ST_OK;
     row_put_range(&start, &end, o->table, &o->table->indexes[0]);
     st = txn_span_size(c->env->space, &(struct key_span){buf_bytes(&start), buf_bytes(&end)}, 1,
-                       &how, &bytes, err);
+                       NULL, &how, &bytes, err);
     *out = bytes <= TABLE_BYTES_MAX;
     buf_fini(&start);
     buf_fini(&end);

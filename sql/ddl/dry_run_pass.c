@@ -134,7 +134,7 @@ static enum status measure(const struct change *c, const struct table *t, struct
     if (!sample.is_whole) {
         row_put_range(&start, &end, t, &t->indexes[0]);
         TRY(txn_span_size(c->env->space, &(struct key_span){buf_bytes(&start), buf_bytes(&end)}, 1,
-                          &how, &span_bytes, err));
+                          NULL, &how, &span_bytes, err));
     }
     if (span_bytes > sample.all_bytes)
         scale = (double)span_bytes / (double)sample.all_bytes;

@@ -235,7 +235,8 @@ enum status restore_build_index(struct restore_run *run, const char *sql, const 
                                 const struct table *t, const struct index *ix, uint32_t target,
                                 struct err *err)
 {
-    struct size_meter m = {run->db->opts.space, {.cancel = job_task_stop_flag(run->task)}, NULL, 0};
+    struct size_meter m = {.space = run->db->opts.space,
+                           .how.cancel = job_task_stop_flag(run->task)};
     struct setting_override saved;
     int64_t seconds, end_mono;
     enum status st;

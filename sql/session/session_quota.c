@@ -250,7 +250,7 @@ enum status session_size(void *session, enum func_size what, const struct func_n
                          int64_t *out_bytes, struct err *err)
 {
     struct session *s = session;
-    struct size_meter m = {s->db->opts.space, session_patience(s), s->local, 0};
+    struct size_meter m = {s->db->opts.space, session_patience(s), s->local, 0, NULL};
     enum status st = what == SIZE_OF_DATABASE ? measure_database(s, of, &m, err)
                      : s->catalog == NULL     ? ST_NOTFOUND
                                               : measure_relation(s, what, of->oid, &m, err);

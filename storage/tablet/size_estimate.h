@@ -8,9 +8,17 @@
 
 struct tablet;
 
-/* Returns the fraction of the tablet's bytes in [start, end), within about 3% of the whole.
- * Returns a negative number if the replica has not measured its current keys yet. Thread: any. */
-double tablet_span_share(struct tablet *t, struct bytes start, struct bytes end);
+/* The current rows of a span. Past versions are left out, because only the tablet's sum of them is
+ * known. */
+struct span_estimate {
+    uint64_t bytes; /* at the last walk, within about 3% of the tablet */
+    uint64_t most;  /* if everything that the tablet has received since then lies in the span */
+};
+
+/* Estimates [start, end). Returns false if the replica has not measured its current keys yet.
+ * Thread: any. */
+bool tablet_estimate_span(struct tablet *t, struct bytes start, struct bytes end,
+                          struct span_estimate *out);
 
 /* Notes whether the tablet was written since the last call. Returns true while a walk would be due
  * if the writes paused; the caller must then call again later. Thread: the one that walks. */

@@ -270,29 +270,40 @@ static struct bytes middle(const struct sizing_walk *w, struct bytes least)
     return best;
 }
 
-/* Estimates the bytes below a key as the middle between the two marks around it. */
-static double bytes_below(const struct sizing_walk *w, struct bytes key)
+struct bounds {
+    uint64_t least, most;
+};
+
+/* The bytes below a key lie between those of the two marks around it. */
+static struct bounds bytes_below(const struct sizing_walk *w, struct bytes key)
 {
     size_t i = 0;
 
     while (i < w->n_marks && bytes_cmp(buf_bytes(&w->marks[i].key), key) < 0)
         i++;
-    return ((double)(i > 0 ? w->marks[i - 1].below : 0) +
-            (double)(i < w->n_marks ? w->marks[i].below : w->bytes)) /
-           2;
+    return (struct bounds){i > 0 ? w->marks[i - 1].below : 0,
+                           i < w->n_marks ? w->marks[i].below : w->bytes};
 }
 
-double sizing_share(struct sizing *s, struct bytes start, struct bytes end)
+bool sizing_estimate(struct sizing *s, struct bytes start, struct bytes end,
+                     struct span_estimate *out)
 {
     const struct sizing_walk *w;
-    double share = -1;
+    bool is_known;
 
     pthread_mutex_lock(&s->mu);
     w = s->last;
-    if (is_good(s, w, atomic_load(&s->epoch)) && w->bytes > 0)
-        share = (bytes_below(w, end) - bytes_below(w, start)) / (double)w->bytes;
+    is_known = is_good(s, w, atomic_load(&s->epoch));
+    if (is_known) {
+        const struct bounds low = bytes_below(w, start);
+        const struct bounds high =
+            end.len == 0 ? (struct bounds){w->bytes, w->bytes} : bytes_below(w, end);
+
+        out->bytes = (high.least + high.most - low.least - low.most) / 2;
+        out->most = high.most - low.least + written_since(s, w);
+    }
     pthread_mutex_unlock(&s->mu);
-    return share;
+    return is_known;
 }
 
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out)

@@ -21,6 +21,7 @@
 #include <stdatomic.h>
 
 #include "storage/mvcc/mvcc_past_size.h"
+#include "storage/tablet/size_estimate.h"
 #include "storage/tablet/tablet.h"
 
 enum { SIZING_MARKS = 64 };
@@ -77,8 +78,9 @@ enum status sizing_walk(struct sizing *s, struct engine *e, uint64_t epoch,
                         struct err *err) MRD_CHECKED;
 /* As tablet_size. */
 void sizing_tell(struct sizing *s, struct bytes least, struct arena *mem, struct tablet_size *out);
-/* As tablet_span_share. */
-double sizing_share(struct sizing *s, struct bytes start, struct bytes end);
+/* As tablet_estimate_span. */
+bool sizing_estimate(struct sizing *s, struct bytes start, struct bytes end,
+                     struct span_estimate *out);
 /* As tablet_watch_writes. */
 bool sizing_watch_writes(struct sizing *s, int64_t mono);
 /* Whether sizing_walk() has nothing to do. On its thread. */

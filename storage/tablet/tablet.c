@@ -649,9 +649,10 @@ void tablet_size(struct tablet *t, struct bytes least, struct arena *mem, struct
     sizing_tell(&t->sizing, least, mem, out);
 }
 
-double tablet_span_share(struct tablet *t, struct bytes start, struct bytes end)
+bool tablet_estimate_span(struct tablet *t, struct bytes start, struct bytes end,
+                          struct span_estimate *out)
 {
-    return sizing_share(&t->sizing, start, end);
+    return sizing_estimate(&t->sizing, start, end, out);
 }
 
 bool tablet_watch_writes(struct tablet *t, int64_t mono)

@@ -11,6 +11,8 @@ struct part {
     uint64_t estimate;  /* 0: there is none */
     uint64_t exact_max; /* above this many counted bytes, a higher estimate is used */
     uint64_t counted;
+    uint64_t shared_most; /* if the tablet has other keys too: the most that it can hold; else 0 */
+    bool is_settled;      /* the second pass leaves it alone */
 };
 
 struct measurement {
@@ -22,18 +24,25 @@ struct measurement {
     } parts;
 };
 
-/* Returns the fraction of the tablet's bytes that lie in the span; negative if it is unknown. */
-static double share_of(struct txn_space *s, const struct txn_tablet *tablet, struct key_span span)
+static struct part estimate_part(struct txn_space *s, const struct txn_tablet *tablet,
+                                 struct key_span span)
 {
     struct group *g = store_group(s->o.store, tablet->group);
+    struct part part = {.exact_max = SPAN_SIZE_EXACT_BYTES};
+    struct span_estimate estimate;
 
     if (!tablet->measured)
-        return -1;
-    if (bytes_eq(span.start, tablet->start) && bytes_eq(span.end, tablet->end))
-        return 1;
-    if (g == NULL || !group_is_member(g))
-        return -1;
-    return tablet_span_share(group_tablet(g), span.start, span.end);
+        return part;
+    if (bytes_eq(span.start, tablet->start) && bytes_eq(span.end, tablet->end)) {
+        part.estimate = tablet->bytes;
+        if (part.estimate > SPAN_SIZE_EXACT_BYTES)
+            part.exact_max = 0; /* it is only checked for being empty */
+    } else if (g != NULL && group_is_member(g) &&
+               tablet_estimate_span(group_tablet(g), span.start, span.end, &estimate)) {
+        part.estimate = estimate.bytes;
+        part.shared_most = estimate.most;
+    }
+    return part;
 }
 
 static void add_parts(struct measurement *m, const struct txn_tablets *tablets,
@@ -43,13 +52,9 @@ static void add_parts(struct measurement *m, const struct txn_tablets *tablets,
          i < tablets->n && key_before_end(tablets->items[i].start, whole.end); i++) {
         const struct txn_tablet *tablet = &tablets->items[i];
         struct key_span span = key_span_intersect(whole, KEY_SPAN_OF(tablet));
-        double share = share_of(m->space, tablet, span);
-        uint64_t estimate = share < 0 ? 0 : (uint64_t)(share * (double)tablet->bytes);
-        /* A whole large tablet is only checked for being empty. */
-        bool is_large = share >= 1 && estimate > SPAN_SIZE_EXACT_BYTES;
 
         *ARRAY_PUSH(&m->keys) = span;
-        *ARRAY_PUSH(&m->parts) = (struct part){estimate, is_large ? 0 : SPAN_SIZE_EXACT_BYTES, 0};
+        *ARRAY_PUSH(&m->parts) = estimate_part(m->space, tablet, span);
     }
 }
 
@@ -57,6 +62,16 @@ static void add_parts(struct measurement *m, const struct txn_tablets *tablets,
 static bool is_estimated(const struct part *p)
 {
     return p->counted > p->exact_max && p->estimate > p->counted;
+}
+
+static uint64_t size_of(const struct part *p)
+{
+    return is_estimated(p) ? p->estimate : p->counted;
+}
+
+static bool is_in_doubt(const struct part *p)
+{
+    return p->shared_most != 0 && is_estimated(p);
 }
 
 static size_t part_at(const struct measurement *m, struct bytes key)
@@ -69,7 +84,7 @@ static bool skip_to_part(void *arg, struct key_span *io_keys)
     const struct measurement *m = arg;
     size_t i = part_at(m, io_keys->start);
 
-    while (i < m->keys.n && is_estimated(&m->parts.items[i]))
+    while (i < m->keys.n && (m->parts.items[i].is_settled || is_estimated(&m->parts.items[i])))
         i++;
     if (i < m->keys.n)
         *io_keys = key_span_intersect(*io_keys, m->keys.items[i]);
@@ -144,8 +159,39 @@ static enum status count_parts(struct measurement *m, const struct txn_patience 
     return st;
 }
 
+/* Rows may have been deleted since an estimate was made, so it has no lower bound. */
+static bool could_cross(const struct measurement *m, uint64_t limit)
+{
+    uint64_t least = 0, most = 0;
+
+    for (const struct part *p = m->parts.items; p < m->parts.items + m->parts.n; p++) {
+        least += is_in_doubt(p) ? p->counted : size_of(p);
+        most += is_in_doubt(p) ? p->shared_most : size_of(p);
+    }
+    return least <= limit && most > limit;
+}
+
+static enum status recount(struct measurement *m, struct size_limit *limit,
+                           const struct txn_patience *how, struct err *err)
+{
+    struct part *const end = m->parts.items + m->parts.n;
+    enum status st;
+
+    for (struct part *p = m->parts.items; p < end; p++) {
+        if (is_in_doubt(p))
+            *p = (struct part){0};
+        else
+            p->is_settled = true;
+    }
+    st = count_parts(m, how, err);
+    for (const struct part *p = m->parts.items; p < end; p++)
+        limit->recounted += p->is_settled ? 0 : p->counted;
+    return st;
+}
+
 enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
-                          const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
+                          struct size_limit *limit, const struct txn_patience *how,
+                          uint64_t *io_bytes, struct err *err)
 {
     struct measurement m = {.space = s};
     struct txn_tablets tablets;
@@ -162,11 +208,10 @@ enum status txn_span_size(struct txn_space *s, const struct key_span *spans, siz
     for (size_t i = 0; i < united.n; i++)
         add_parts(&m, &tablets, united.items[i]);
     TRY(count_parts(&m, how, err));
-    for (size_t i = 0; i < m.parts.n; i++) {
-        const struct part *p = &m.parts.items[i];
-
-        *io_bytes += is_estimated(p) ? p->estimate : p->counted;
-    }
+    if (limit != NULL && m.parts.n > 0 && could_cross(&m, limit->bytes))
+        TRY(recount(&m, limit, how, err));
+    for (size_t i = 0; i < m.parts.n; i++)
+        *io_bytes += size_of(&m.parts.items[i]);
 out:
     ARRAY_FINI(&united);
     ARRAY_FINI(&m.keys);

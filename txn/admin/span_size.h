@@ -9,11 +9,21 @@
 
 enum { SPAN_SIZE_EXACT_BYTES = 2 * 1024 * 1024 };
 
+/* A size that decides something, such as a quota. */
+struct size_limit {
+    uint64_t bytes;
+    uint64_t recounted; /* set to the bytes that were read to be sure of the side */
+};
+
 /* Adds the bytes of the keys and values in the spans to *io_bytes. Up to SPAN_SIZE_EXACT_BYTES of a
  * span in each tablet, the current rows are counted. Above that the tablet's own estimate is used,
- * which includes old versions. All tablets are asked at once, twice. */
+ * which includes old versions only if the span has the whole tablet. All tablets are asked at once,
+ * twice.
+ *
+ * An estimate for a part of a tablet depends on the tablet's other keys. If such estimates could
+ * put the sum on the wrong side of `limit`, which may be NULL, those parts are counted instead. */
 enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
-                          const struct txn_patience *how, uint64_t *io_bytes,
-                          struct err *err) MRD_CHECKED;
+                          struct size_limit *limit, const struct txn_patience *how,
+                          uint64_t *io_bytes, struct err *err) MRD_CHECKED;
 
 #endif

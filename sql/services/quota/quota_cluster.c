@@ -12,7 +12,8 @@ enum {
     QUESTION_USE = 42, /* first byte of the question and the answer; older releases send nothing */
     ROUND_MS = 1000,
     MEASURE_MAX_S = 60,
-    MEASURE_ONE_IN = 20 /* of a CPU may be spent measuring a tenant's storage */
+    RECOUNT_NS_PER_BYTE = 50, /* the pause after counting the rows of large tables: 20 MB/s */
+    MEASURE_ONE_IN = 20       /* of a CPU may be spent measuring a tenant's storage */
 };
 
 /* A copy of a tenant that has limits. */
@@ -192,7 +193,8 @@ static void share_statements(struct quotas *q, const struct surveyed *s)
 static enum status measure(struct quotas *q, uint32_t id, const struct txn_patience *how,
                            int64_t *out_bytes, struct err *err)
 {
-    struct size_meter m = {.space = q->space, .how = *how};
+    struct size_limit limit = {.bytes = UINT64_MAX};
+    struct size_meter m = {.space = q->space, .how = *how, .limit = &limit};
     struct catalog *all = catalog_cache_last(q->cache);
     struct tenant *t = quotas_lock_tenant(q, id);
     int64_t start = mono_now(), start_cpu = thread_cpu_ns(), end, pause_ns;
@@ -200,12 +202,15 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
 
     if (t != NULL) {
         t->was_written = false;
+        if (t->limits[QUOTA_STORAGE] != QUOTA_UNLIMITED)
+            limit.bytes = (uint64_t)t->limits[QUOTA_STORAGE];
         quotas_unlock_tenant(q, t);
     }
     st = all == NULL ? ST_OK : size_against_quota(&m, all, id, err);
     end = mono_now();
     /* Waiting for distant nodes costs little, so it counts only once. */
-    pause_ns = (thread_cpu_ns() - start_cpu) * MEASURE_ONE_IN + (end - start);
+    pause_ns = (thread_cpu_ns() - start_cpu) * MEASURE_ONE_IN + (end - start) +
+               (int64_t)limit.recounted * RECOUNT_NS_PER_BYTE;
     catalog_unref(all);
     *out_bytes = (int64_t)m.bytes;
     t = quotas_lock_tenant(q, id);

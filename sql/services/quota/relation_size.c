@@ -6,7 +6,6 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
 #include "sql/services/stats/stats.h"
-#include "txn/admin/span_size.h"
 
 static void add_value(void *meter, struct bytes value)
 {
@@ -46,7 +45,7 @@ static enum status measure_and_free(struct size_meter *m, struct spans *spans, s
 
     if (st == ST_OK && spans->n > 0) {
         qsort(spans->items, spans->n, sizeof *spans->items, key_span_order);
-        st = txn_span_size(m->space, spans->items, spans->n, &m->how, &m->bytes, err);
+        st = txn_span_size(m->space, spans->items, spans->n, m->limit, &m->how, &m->bytes, err);
     }
     ARRAY_FINI(spans);
     arena_fini(&spans->mem);

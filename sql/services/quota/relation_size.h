@@ -8,13 +8,14 @@
 #define MRD_SQL_RELATION_SIZE_H
 
 #include "sql/catalog/catalog.h"
-#include "txn/txn.h"
+#include "txn/admin/span_size.h"
 
 struct size_meter {
     struct txn_space *space;
     struct txn_patience how;
     const struct txn_local *local; /* the session's temporary rows; may be NULL */
     uint64_t bytes;
+    struct size_limit *limit; /* may be NULL */
 };
 
 /* Measures t->indexes[first] up to, but not including, t->indexes[end]. */

@@ -1407,7 +1407,8 @@ out:
 }
 
 enum status txn_span_size(struct txn_space *s, const struct key_span *spans, size_t n,
-                          const struct txn_patience *how, uint64_t *io_bytes, struct err *err)
+                          struct size_limit *limit, const struct txn_patience *how,
+                          uint64_t *io_bytes, struct err *err)
 {
     enum status st = ST_OK;
 

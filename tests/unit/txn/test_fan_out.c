@@ -89,7 +89,8 @@ static uint64_t size_of_all(void)
     uint64_t bytes = 0;
     struct err err;
 
-    must(txn_span_size(gateway(), &user_keys, 1, &(struct txn_patience){0}, &bytes, &err), &err);
+    must(txn_span_size(gateway(), &user_keys, 1, NULL, &(struct txn_patience){0}, &bytes, &err),
+         &err);
     return bytes;
 }
 
