@@ -114,7 +114,9 @@ static enum status check_extension(const struct need *n, struct err *err)
         return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
                         extension_schema_name(c->now, is));
     }
-    if (is != NULL && catalog_schema(c->now, schema) == 0) { /* the script names today's schema */
+    /* The script names today's schema, unless that is pg_catalog. */
+    if (is != NULL && is->extension->schema != 0 &&
+        !restore_creates(c->request, c->then->catalog, n->was)) {
         const struct object *before =
             c->before != NULL ? extension_installed(c->before, n->was->extension->of) : NULL;
 
