@@ -2,6 +2,7 @@
 #include "sql/session/session_lock.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/array.h"
 #include "base/check.h"
@@ -23,7 +24,7 @@ struct session_locks {
         bool is_covered;    /* for_txn, but held only through a lock of the session */
         size_t n;           /* taken so often */
         size_t n_tentative; /* of those, by an attempt that may yet be retried (L4) */
-    } * items;
+    } * items;              /* in the order of their keys, because a session may have thousands */
     size_t n, cap, n_for_txn;
     struct txn *beside; /* has those of a transaction that only reads; or NULL */
     struct activity_advisory shown;
@@ -40,9 +41,30 @@ static bool is_lock(const struct func_lock *a, const struct func_lock *b)
     return has_same_key(a, b) && a->shared == b->shared;
 }
 
+/* Returns the index of the first item whose key is not below the lock's. */
+static size_t first_of(const struct session_locks *l, const struct func_lock *lock)
+{
+    size_t low = 0, high = l->n;
+
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+
+        if (l->items[middle].lock.key < lock->key)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool has_key_at(const struct session_locks *l, size_t i, const struct func_lock *lock)
+{
+    return i < l->n && l->items[i].lock.key == lock->key;
+}
+
 static struct held_lock *find(struct session_locks *l, const struct func_lock *lock, bool for_txn)
 {
-    for (size_t i = 0; i < l->n; i++) {
+    for (size_t i = first_of(l, lock); has_key_at(l, i, lock); i++) {
         if (l->items[i].for_txn == for_txn && is_lock(&l->items[i].lock, lock))
             return &l->items[i];
     }
@@ -52,20 +74,24 @@ static struct held_lock *find(struct session_locks *l, const struct func_lock *l
 static struct held_lock *add(struct session_locks *l, const struct func_lock *lock, bool for_txn)
 {
     struct held_lock *h = find(l, lock, for_txn);
+    const size_t i = first_of(l, lock);
 
     if (h != NULL) {
         h->n++;
         return h;
     }
-    *ARRAY_PUSH(l) = (struct held_lock){.lock = *lock, .for_txn = for_txn, .n = 1};
+    ARRAY_RESERVE(l, l->n + 1);
+    h = &l->items[i];
+    memmove(h + 1, h, (l->n++ - i) * sizeof *h);
+    *h = (struct held_lock){.lock = *lock, .for_txn = for_txn, .n = 1};
     l->n_for_txn += for_txn;
-    return &l->items[l->n - 1];
+    return h;
 }
 
 static void drop(struct session_locks *l, struct held_lock *h)
 {
     l->n_for_txn -= h->for_txn;
-    *h = l->items[--l->n];
+    ARRAY_REMOVE(l, (size_t)(h - l->items));
 }
 
 /* The transaction that locks points: the session's, or one beside it where that cannot. */
@@ -90,7 +116,7 @@ out:
 
 static bool txn_has_point(struct session_locks *l, const struct func_lock *lock)
 {
-    for (size_t i = 0; i < l->n; i++)
+    for (size_t i = first_of(l, lock); has_key_at(l, i, lock); i++)
         if (l->items[i].for_txn && !l->items[i].is_covered && has_same_key(&l->items[i].lock, lock))
             return true;
     return false;
@@ -231,7 +257,7 @@ static enum status take(void *arg, const struct func_lock *lock, bool for_txn, b
 
 static bool covers_txn(const struct session_locks *l, const struct func_lock *lock)
 {
-    for (size_t i = 0; l->n_for_txn > 0 && i < l->n; i++)
+    for (size_t i = first_of(l, lock); has_key_at(l, i, lock); i++)
         if (l->items[i].is_covered && has_same_key(&l->items[i].lock, lock))
             return true;
     return false;
@@ -379,9 +405,13 @@ void session_end_txn_locks(struct session *s)
     struct session_locks *l = s->locks;
 
     if (l->n_for_txn > 0) {
-        for (size_t i = l->n; i-- > 0;)
-            if (l->items[i].for_txn)
-                drop(l, &l->items[i]);
+        size_t n = 0;
+
+        for (size_t i = 0; i < l->n; i++)
+            if (!l->items[i].for_txn)
+                l->items[n++] = l->items[i];
+        l->n = n;
+        l->n_for_txn = 0;
         let_released_go(s);
     }
     if (l->shown.locking.start != 0) {
