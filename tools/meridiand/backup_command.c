@@ -184,7 +184,8 @@ static enum status keygen(struct request *rq, struct err *err)
 static const struct command commands[] = {
     {"list", "[NAME]",
      "Lists the backups in destination NAME and the intervals that can be restored. It needs no\n"
-     "key. NAME may be omitted if only one destination is configured.",
+     "key, and checks no file: verify does. NAME may be omitted if only one destination is\n"
+     "configured.",
      TAKES_DESTINATION, list},
     {"verify", "[NAME]",
      "Reads every file that a restore from destination NAME would need, checks it, rebuilds the\n"
