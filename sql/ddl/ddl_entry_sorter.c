@@ -18,6 +18,7 @@ struct entry_head {
 struct entry_sorter {
     struct func_env env; /* no expression is evaluated */
     struct run_pool pool;
+    struct spill_space spill;
     struct run run; /* has no plan: it holds the budget and the file */
     struct arena mem;
     struct sorter sorter; /* of rows with one datum, an encoded entry */
@@ -95,8 +96,9 @@ struct entry_sorter *entry_sorter_new(size_t memory, const char *spill_dir, cons
     struct entry_sorter *s = xcalloc(1, sizeof *s);
 
     run_pool_init(&s->pool, memory);
+    s->spill.dir = spill_dir;
     s->run.o = (struct run_options){
-        .env = &s->env, .pool = &s->pool, .spill_dir = spill_dir, .cancel = cancel};
+        .env = &s->env, .pool = &s->pool, .spill = spill_space_usable(&s->spill), .cancel = cancel};
     arena_init_shared(&s->mem, memory, &s->pool.held);
     sorter_init(&s->sorter, &s->run, &s->mem, 1, by_key, NULL);
     return s;
@@ -151,6 +153,5 @@ bool entry_sorter_is_full(const struct entry_sorter *s, size_t n_more)
 {
     size_t n = s->sorter.rows.n;
 
-    return s->run.o.spill_dir == NULL && n > 0 &&
-           memory_is_short(&s->mem, s->mem.used / n * n_more);
+    return s->run.o.spill == NULL && n > 0 && memory_is_short(&s->mem, s->mem.used / n * n_more);
 }

@@ -12,6 +12,7 @@
 #ifndef MRD_SQL_EXEC_H
 #define MRD_SQL_EXEC_H
 
+#include "sql/exec/spill_space.h"
 #include "sql/plan/plan.h"
 
 enum { RUN_POOL_CLEARED = 32 };
@@ -105,9 +106,9 @@ struct run_options {
     const struct datum *params;
     const struct func_env *env;
     struct run_pool *pool;
-    const char *spill_dir;    /* for rows that find no room in memory; NULL: they are refused */
-    const bool *cancel;       /* may be NULL */
-    int64_t deadline_mono_ns; /* statement_timeout; 0 none */
+    struct spill_space *spill; /* for rows that find no room in memory; NULL: they are refused */
+    const bool *cancel;        /* may be NULL */
+    int64_t deadline_mono_ns;  /* statement_timeout; 0 none */
     uint64_t
         *row_seq; /* rows without a primary key that the transaction has made: part of their ids */
     struct deferred_checks *deferred; /* of the transaction; NULL: nothing may wait for its end */

@@ -8,12 +8,13 @@ enum { READ_AHEAD = 8 }; /* rows */
 
 void buffer_init(struct row_buffer *b, struct run *r, struct arena *mem, size_t width)
 {
-    *b = (struct row_buffer){.run = r, .dir = r->o.spill_dir, .mem = mem, .width = width};
+    *b = (struct row_buffer){.run = r, .space = r->o.spill, .mem = mem, .width = width};
 }
 
-void buffer_init_apart(struct row_buffer *b, const char *dir, struct arena *mem, size_t width)
+void buffer_init_apart(struct row_buffer *b, struct spill_space *space, struct arena *mem,
+                       size_t width)
 {
-    *b = (struct row_buffer){.dir = dir, .mem = mem, .width = width};
+    *b = (struct row_buffer){.space = space, .mem = mem, .width = width};
 }
 
 void buffer_clear(struct row_buffer *b)
@@ -22,7 +23,7 @@ void buffer_clear(struct row_buffer *b)
     spill_free(b->offsets);
     if (b->mem != NULL)
         arena_reset(b->mem);
-    *b = (struct row_buffer){.run = b->run, .dir = b->dir, .mem = b->mem, .width = b->width};
+    *b = (struct row_buffer){.run = b->run, .space = b->space, .mem = b->mem, .width = b->width};
 }
 
 void buffer_truncate(struct row_buffer *b, size_t n)
@@ -36,7 +37,7 @@ void buffer_truncate(struct row_buffer *b, size_t n)
 static enum status open_spill(const struct row_buffer *b, struct spill **out, struct err *err)
 {
     enum status st = b->run != NULL ? spill_new(b->run, b->width, out, err)
-                                    : spill_new_apart(b->dir, b->width, out, err);
+                                    : spill_new_apart(b->space, b->width, out, err);
 
     if (st == ST_OK)
         spill_expect_seeks(*out);
@@ -73,7 +74,7 @@ static bool is_full(const struct row_buffer *b)
 {
     size_t more = store_growth(&b->first) + (b->pinned ? b->mem->used : 0);
 
-    return b->dir != NULL && memory_is_short(b->mem, more);
+    return b->space != NULL && memory_is_short(b->mem, more);
 }
 
 enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err *err)

@@ -11,6 +11,7 @@
 
 struct run;
 struct spill;
+struct spill_space;
 
 /* Datums kept in memory, in rows of equal width. */
 struct row_store {
@@ -19,9 +20,9 @@ struct row_store {
 };
 
 struct row_buffer {
-    struct run *run;   /* whose file it uses; NULL: it has files of its own, */
-    const char *dir;   /* in this directory; NULL: all rows have to fit in memory */
-    struct arena *mem; /* borrowed; the buffer resets it */
+    struct run *run;           /* whose file it uses; NULL: it has files of its own, */
+    struct spill_space *space; /* in this space; NULL: all rows have to fit in memory */
+    struct arena *mem;         /* borrowed; the buffer resets it */
     size_t width;
     size_t n;
     struct row_store first; /* these are in memory, */
@@ -32,13 +33,14 @@ struct row_buffer {
 
 void buffer_init(struct row_buffer *b, struct run *r, struct arena *mem, size_t width);
 /* For rows that outlive their run. */
-void buffer_init_apart(struct row_buffer *b, const char *dir, struct arena *mem, size_t width);
+void buffer_init_apart(struct row_buffer *b, struct spill_space *space, struct arena *mem,
+                       size_t width);
 /* It is empty again, and holds neither memory nor disk. Zeroed memory is fine. */
 void buffer_clear(struct row_buffer *b);
 /* Keeps the first n rows. The space of the others is not freed. */
 void buffer_truncate(struct row_buffer *b, size_t n);
 
-/* Copies the row. 53100, 53200, 58030 */
+/* Copies the row. 53100, 53200, 53400, 58030 */
 enum status buffer_add(struct row_buffer *b, const struct datum *row, struct err *err) MRD_CHECKED;
 /* Until another row is added, reading writes nothing: it cannot find the disk full. */
 enum status buffer_flush(struct row_buffer *b, struct err *err) MRD_CHECKED;

@@ -288,7 +288,7 @@ static struct foreign *foreign_of(struct run *r)
                                               .mem = run_take(r),
                                               .note_mem = run_take(r),
                                               .row_mem = run_take(r),
-                                              .spill_dir = r->o.spill_dir});
+                                              .spill = r->o.spill});
     return r->foreign;
 }
 

@@ -40,7 +40,7 @@ struct foreign *foreign_new(const struct foreign_env *e)
 
     f->e = *e;
     f->end = SIZE_MAX;
-    buffer_init_apart(&f->events, e->spill_dir, e->note_mem, 1);
+    buffer_init_apart(&f->events, e->spill, e->note_mem, 1);
     arena_init_shared(&f->event_mem, e->note_mem->budget, e->note_mem->shared);
     arena_init_shared(&f->found_mem, e->note_mem->budget, e->note_mem->shared);
     arena_init_shared(&f->batch_mem, e->note_mem->budget, e->note_mem->shared);

@@ -59,9 +59,9 @@ struct foreign_env {
     enum txn_lock
         lock; /* of a look at a parent: SHARED; NONE in a snapshot, where nothing is written */
     struct arena *mem;
-    struct arena *note_mem; /* of what is noted: reset when it is settled */
-    struct arena *row_mem;  /* reset again and again */
-    const char *spill_dir;  /* for what is noted, if it is much; NULL: it has to fit in memory */
+    struct arena *note_mem;    /* of what is noted: reset when it is settled */
+    struct arena *row_mem;     /* reset again and again */
+    struct spill_space *spill; /* for what is noted, if it is much; NULL: it has to fit in memory */
     /* A child without its parent; NULL: 23503. */
     enum status (*orphan)(void *arg, const struct constraint *k, struct bytes row_key,
                           struct err *err);

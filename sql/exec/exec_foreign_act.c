@@ -623,7 +623,7 @@ enum status settle_parent(struct foreign *f, const struct event *e, struct err *
 
     if (action == FK_NO_ACTION || action == FK_RESTRICT)
         return refuse_children(f, e, action == FK_NO_ACTION, err);
-    buffer_init_apart(&children, f->e.spill_dir, &f->found_mem, e->link->child->n_columns);
+    buffer_init_apart(&children, f->e.spill, &f->found_mem, e->link->child->n_columns);
     add_trigger_depth(f, 1);
     TRY(begin_triggers(f, e, &a, err));
     TRY(children_find(f, e, &children, err));

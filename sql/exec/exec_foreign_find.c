@@ -356,7 +356,7 @@ static enum status restart(struct search *s, tstamp *io_ts, struct err *err)
     s->n_found = 0;
     if (found != NULL) {
         buffer_clear(found);
-        buffer_init_apart(found, s->f->e.spill_dir, &s->f->found_mem, s->e->link->child->n_columns);
+        buffer_init_apart(found, s->f->e.spill, &s->f->found_mem, s->e->link->child->n_columns);
     }
     return txn_fence_advance(s->f->e.txn, io_ts, err);
 }

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 #include <sys/statvfs.h>
@@ -45,6 +46,7 @@ enum {
 };
 
 struct spill_file {
+    struct spill_space *space;
     int fd;
     struct cipher *cipher; /* NULL: the file is not encrypted */
     uint64_t n_sealed;     /* pages so far; the next nonce */
@@ -88,7 +90,7 @@ bool memory_is_short(const struct arena *mem, size_t more)
 
 bool spill_wanted(const struct run *r, const struct arena *mem, size_t more)
 {
-    return r->o.spill_dir != NULL && memory_is_short(mem, more);
+    return r->o.spill != NULL && memory_is_short(mem, more);
 }
 
 bool spill_wanted_for(const struct run *r, const struct arena *mem, const struct hash_table *t)
@@ -115,10 +117,12 @@ static int open_nameless(const char *dir)
     return fd;
 }
 
-static enum status open_file(const char *dir, struct spill_file **out, struct err *err)
+static enum status open_file(struct spill_space *space, struct spill_file **out, struct err *err)
 {
     struct spill_file *f = xcalloc(1, sizeof *f);
+    const char *dir = space->dir;
 
+    f->space = space;
     f->fd = open_nameless(dir);
     if (f->fd >= 0 && descriptor_is_reserved(f->fd, DESCRIPTOR_SESSION)) {
         (void)close(f->fd); /* nothing was written */
@@ -147,6 +151,7 @@ void spill_file_close(struct spill_file *f)
     if (f == NULL)
         return;
     (void)close(f->fd); /* it has no name: its content goes */
+    f->space->bytes -= f->n_blocks * BLOCK;
     cipher_free(f->cipher);
     buf_fini(&f->row);
     free(f->free);
@@ -170,6 +175,15 @@ static enum status check_room(const struct spill_file *f, struct err *err)
                    (unsigned long long)(left >> 20));
 }
 
+static enum status check_limit(const struct spill_space *space, struct err *err)
+{
+    if (space->limit_kb == NULL || *space->limit_kb < 0 ||
+        space->bytes + BLOCK <= (uint64_t)*space->limit_kb * 1024)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
+                   "temporary file size exceeds temp_file_limit (%" PRId64 "kB)", *space->limit_kb);
+}
+
 static enum status take_block(struct spill_file *f, uint64_t *out, struct err *err)
 {
     enum status st;
@@ -178,9 +192,11 @@ static enum status take_block(struct spill_file *f, uint64_t *out, struct err *e
         *out = f->free[--f->n_free];
         return ST_OK;
     }
-    st = check_room(f, err);
-    if (st == ST_OK)
-        *out = f->n_blocks++;
+    TRY(check_limit(f->space, err));
+    TRY(check_room(f, err));
+    f->space->bytes += BLOCK;
+    *out = f->n_blocks++;
+out:
     return st;
 }
 
@@ -222,17 +238,18 @@ static struct spill *spill_in(struct spill_file *f, struct run *r, size_t width)
 
 enum status spill_new(struct run *r, size_t width, struct spill **out, struct err *err)
 {
-    enum status st = r->spill_file == NULL ? open_file(r->o.spill_dir, &r->spill_file, err) : ST_OK;
+    enum status st = r->spill_file == NULL ? open_file(r->o.spill, &r->spill_file, err) : ST_OK;
 
     if (st == ST_OK)
         *out = spill_in(r->spill_file, r, width);
     return st;
 }
 
-enum status spill_new_apart(const char *dir, size_t width, struct spill **out, struct err *err)
+enum status spill_new_apart(struct spill_space *space, size_t width, struct spill **out,
+                            struct err *err)
 {
     struct spill_file *f = NULL;
-    enum status st = open_file(dir, &f, err);
+    enum status st = open_file(space, &f, err);
 
     if (st == ST_OK)
         *out = spill_in(f, NULL, width);

@@ -20,11 +20,12 @@ bool spill_wanted_for(const struct run *r, const struct arena *mem, const struct
 
 /* Rows of so many datums. 58030 */
 enum status spill_new(struct run *r, size_t width, struct spill **out, struct err *err) MRD_CHECKED;
-/* The same for rows that outlive their run: in a file of its own in that directory, which goes with it. */
-enum status spill_new_apart(const char *dir, size_t width, struct spill **out,
+/* The same for rows that outlive their run: in a file of its own in that space, which goes with it. */
+enum status spill_new_apart(struct spill_space *space, size_t width, struct spill **out,
                             struct err *err) MRD_CHECKED;
 void spill_free(struct spill *s); /* NULL is fine; before spill_file_close */
-/* 53100: the disk has no room for it, or soon would have none for others. */
+/* 53100: the disk has no room for it, or soon would have none for others. 53400: the files of its
+ * space would exceed their limit. */
 enum status spill_put(struct spill *s, const struct datum *row, struct err *err) MRD_CHECKED;
 /* Rows as they were put, into mem; ST_NOTFOUND: the end. */
 enum status spill_next(struct spill *s, struct arena *mem, struct datum *out,

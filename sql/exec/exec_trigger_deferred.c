@@ -45,7 +45,7 @@ static struct deferred_triggers *queue_of(struct run *r)
     mem = run_pool_take(r->o.pool);
     q = arena_alloc(mem, sizeof *q);
     *q = (struct deferred_triggers){.pool = r->o.pool, .mem = mem};
-    buffer_init_apart(&q->records, r->o.spill_dir, run_pool_take(q->pool), EVENT_ROWS);
+    buffer_init_apart(&q->records, r->o.spill, run_pool_take(q->pool), EVENT_ROWS);
     return r->o.deferred->triggers = q;
 }
 

@@ -304,7 +304,7 @@ static void watch_removals(struct table_work *j, const struct catalog *now)
                                                         .mem = &j->mem,
                                                         .note_mem = &j->note_mem,
                                                         .row_mem = &j->removal_mem,
-                                                        .spill_dir = j->s->db->opts.spill_dir,
+                                                        .spill = spill_space_usable(&j->s->spill),
                                                         .no_actions = true,
                                                         .only_foreign = true});
 }

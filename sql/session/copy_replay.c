@@ -5,9 +5,10 @@
 /* Up to here the reader can go back by itself. */
 enum { HEAD_BYTES = COPY_KEEP_MIN };
 
-void copy_replay_init(struct copy_replay *r, const struct copy_source *from, const char *dir)
+void copy_replay_init(struct copy_replay *r, const struct copy_source *from,
+                      struct spill_space *space)
 {
-    *r = (struct copy_replay){.from = *from, .dir = dir};
+    *r = (struct copy_replay){.from = *from, .space = space};
     arena_init(&r->piece, 0);
 }
 
@@ -17,7 +18,7 @@ static void forget(struct copy_replay *r)
     buf_fini(&r->head);
     r->file = NULL;
     r->head = (struct buf){0};
-    r->dir = NULL;
+    r->space = NULL;
 }
 
 void copy_replay_fini(struct copy_replay *r)
@@ -37,7 +38,7 @@ static void keep(struct copy_replay *r, struct bytes piece)
         if (r->head.len < HEAD_BYTES)
             return;
         row.s = buf_bytes(&r->head);
-        st = spill_new_apart(r->dir, 1, &r->file, &why);
+        st = spill_new_apart(r->space, 1, &r->file, &why);
     }
     if (st != ST_OK || spill_put(r->file, &row, &why) != ST_OK)
         forget(r);
@@ -47,7 +48,7 @@ static void keep(struct copy_replay *r, struct bytes piece)
 static void take_piece(struct copy_replay *r, struct bytes *out)
 {
     r->end = r->from.read(r->from.arg, out, &r->why);
-    if (r->end == ST_OK && r->dir != NULL)
+    if (r->end == ST_OK && r->space != NULL)
         keep(r, *out);
 }
 

@@ -78,7 +78,7 @@ static enum status open_guest(const struct guest_factory *f, const struct guest_
                                 .statistics = s->db->stats,
                                 .env = &s->env,
                                 .pool = &s->pool,
-                                .spill_dir = s->db->opts.spill_dir,
+                                .spill = spill_space_usable(&s->spill),
                                 .deadline_mono_ns = s->deadline_mono_ns,
                                 .read_only = true};
     guest_adjust_run(s, out);

@@ -161,6 +161,7 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     if (db->opts.max_connections != 0)
         settings_tell_max_connections(s->settings, db->opts.max_connections);
     run_pool_init(&s->pool, db->opts.statement_memory);
+    s->spill = (struct spill_space){db->opts.spill_dir, settings_temp_file_limit(s->settings), 0};
     arena_init_shared(&s->text_mem, s->pool.budget, &s->pool.held);
     prepared_init(s, &s->simple, NULL, &s->pool.held);
     s->rng = xcalloc(1, sizeof *s->rng);
@@ -284,6 +285,7 @@ void session_close(struct session *s)
     audit_session_close(s);
     row_numbers_free(s->env.row_numbers);
     tenancy_close(&s->tenancy);
+    ASSERT(s->spill.bytes == 0);
     settings_free(s->settings);
     free(s->rng);
     free(s->client);

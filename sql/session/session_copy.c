@@ -307,7 +307,7 @@ static enum status copy_from(struct session *s, const struct copy_stmt *t,
     arena_init(&in.mem, 0);
     /* Only a COPY that is the whole of its transaction runs again from its first row. */
     copy_replay_init(&in.replay, &source,
-                     o->batch == 0 && !session_in_block(s) ? s->db->opts.spill_dir : NULL);
+                     o->batch == 0 && !session_in_block(s) ? spill_space_usable(&s->spill) : NULL);
     open_reader(&in);
     prepared_init(s, &p, &stmt, &s->pool.held);
     st = run_in(&in, &p, out_count, err);

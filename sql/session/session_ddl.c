@@ -39,10 +39,10 @@ struct gathered {
     struct arena mem;
     struct ddl_rows rows;
     size_t cap;
-    bool skip;             /* IF NOT EXISTS, and it does: the query has not run */
-    bool writes;           /* the query has changed data, in the session's transaction */
-    const char *spill_dir; /* NULL: all have to fit in memory */
-    enum status st;        /* of the file, and why */
+    bool skip;                 /* IF NOT EXISTS, and it does: the query has not run */
+    bool writes;               /* the query has changed data, in the session's transaction */
+    struct spill_space *spill; /* NULL: all have to fit in memory */
+    enum status st;            /* of the file, and why */
     struct err why;
 };
 
@@ -62,7 +62,7 @@ static size_t count_gathered(const struct gathered *g)
 static bool spill_row(struct gathered *g, const struct datum *values, size_t n)
 {
     if (g->rows.more == NULL)
-        g->st = spill_new_apart(g->spill_dir, n, &g->rows.more, &g->why);
+        g->st = spill_new_apart(g->spill, n, &g->rows.more, &g->why);
     if (g->st == ST_OK)
         g->st = spill_put(g->rows.more, values, &g->why);
     return g->st == ST_OK;
@@ -73,7 +73,7 @@ static bool gather_row(void *arg, const struct datum *values, size_t n)
     struct gathered *g = arg;
     struct datum *row;
 
-    if (g->spill_dir != NULL && g->mem.budget != 0 &&
+    if (g->spill != NULL && g->mem.budget != 0 &&
         (g->rows.more != NULL || g->mem.used > arena_spill_budget(&g->mem) / GATHERED_PART))
         return spill_row(g, values, n);
     row = arena_alloc(&g->mem, (n + 1) * sizeof *row);
@@ -671,7 +671,7 @@ out:
 static enum status try_ddl(struct session *s, const struct stmt *stmt, struct dry_run *dry,
                            char *tag, size_t size, struct err *err)
 {
-    struct gathered rows = {.spill_dir = s->db->opts.spill_dir};
+    struct gathered rows = {.spill = spill_space_usable(&s->spill)};
     bool several = s->state == SESSION_IDLE && s->batch.several && !s->batch.apart;
     bool in_block = s->state != SESSION_IDLE || several, changed = false;
     struct ddl_env env = statement_env(s, in_block, &changed);

@@ -386,7 +386,7 @@ enum status session_open_run(struct session *s, struct prepared *p, const struct
                                .params = params,
                                .env = &s->env,
                                .pool = &s->pool,
-                               .spill_dir = s->db->opts.spill_dir,
+                               .spill = spill_space_usable(&s->spill),
                                .cancel = &s->cancel,
                                .deadline_mono_ns = session_deadline(s),
                                .row_seq = &s->row_seq,
@@ -663,7 +663,7 @@ enum status session_run_planned(struct session *s, struct prepared *p, const str
     enum status st;
 
     currvals_mark(currvals, &before);
-    buffer_init_apart(&a.held, s->db->opts.spill_dir, run_pool_take(&s->pool), 0);
+    buffer_init_apart(&a.held, spill_space_usable(&s->spill), run_pool_take(&s->pool), 0);
     if (s->routines.frame == NULL) {
         s->routines.may_retry = true;
         s->write_mark = alone ? 0 : txn_write_mark(s->txn);

@@ -187,7 +187,7 @@ enum status portal_open(struct session *s, const char *name, struct portal **out
     }
     if (name[0] != 0)
         arena_count(&p->mem, SESSION_OBJECT_BYTES + strlen(name));
-    buffer_init_apart(&p->rows, s->db->opts.spill_dir, &p->rows_mem, 0);
+    buffer_init_apart(&p->rows, spill_space_usable(&s->spill), &p->rows_mem, 0);
     p->made = ++s->n_made_portals;
     p->made_us = s->env.stmt_us;
     *out = p;

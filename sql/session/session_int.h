@@ -208,6 +208,7 @@ struct session {
     struct activity *activity;
     struct settings *settings;
     struct run_pool pool;
+    struct spill_space spill;
     struct rng *rng;
     bool cancel; /* any thread sets it, by __atomic */
     bool left;   /* likewise, and for good, before cancel */

@@ -1,9 +1,11 @@
 #include "sql/settings/setting_kinds.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "sql/settings/inert.h"
 #include "sql/settings/setting_text.h"
 #include "sql/settings/settings.h"
 #include "sql/types/charset.h"
@@ -36,6 +38,21 @@ int setting_delegation_mode(const char *name)
     return setting_word_among(name, delegation_modes, DELEGATION_FORCED + 1);
 }
 
+/* A size is shown in the largest unit that divides it. */
+static const char *normalize_kb(const char *v, char *room)
+{
+    static const char *const units[] = {"kB", "MB", "GB", "TB"};
+    size_t unit = 0;
+    long long n;
+
+    if (!setting_in_unit(v, "kB", &n) || n < -1)
+        return NULL;
+    for (; n > 0 && n % 1024 == 0 && unit + 1 < sizeof units / sizeof units[0]; n /= 1024)
+        unit++;
+    (void)snprintf(room, ZONE_NAME_MAX, "%lld%s", n, n > 0 ? units[unit] : "");
+    return room;
+}
+
 const char *setting_normalize(const struct setting_def *d, const char *v,
                               const struct text_style *style, char *room)
 {
@@ -54,6 +71,8 @@ const char *setting_normalize(const struct setting_def *d, const char *v,
         return setting_parse_ms(v) >= 0 ? setting_put_ms(setting_parse_ms(v), room)
                : strcmp(v, "-1") == 0   ? v
                                         : NULL;
+    case SET_KB:
+        return normalize_kb(v, room);
     case SET_ZONE:
         if (!zone_load(v, &zone))
             return NULL;

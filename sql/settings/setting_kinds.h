@@ -12,6 +12,7 @@ enum setting_kind {
     SET_INT,
     SET_FLOAT_DIGITS,
     SET_TIME,
+    SET_KB,
     SET_ZONE,
     SET_ENCODING,
     SET_BYTEA,

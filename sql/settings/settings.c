@@ -59,7 +59,7 @@ struct settings {
     char *path_names[PATH_MAX_SCHEMAS];
     int64_t timeout_ns, lock_timeout_ns, transaction_age;
     bool replica;
-    int64_t idle_ms, idle_in_txn_ms;
+    int64_t idle_ms, idle_in_txn_ms, temp_file_limit_kb;
     struct log_settings log;
     enum delegation_mode delegation;
     bool read_only;           /* default_transaction_read_only */
@@ -260,7 +260,7 @@ struct settings *settings_new(const char *user, const char *application_name)
     s->search = func_search_settings(NULL);
     s->isolation = ISOLATION_SERIALIZABLE;
     s->delegation = setting_delegation_mode(s->values[find("delegation")].now);
-    s->log.min_duration_ns = -1;
+    s->log.min_duration_ns = s->temp_file_limit_kb = -1;
     s->log.trace_min_duration_ns = setting_limit_ns(s->values[find("trace_min_duration")].now);
     s->idle_in_txn_ms =
         setting_parse_ms(s->values[find("idle_in_transaction_session_timeout")].now);
@@ -343,6 +343,7 @@ bool settings_is_restricted(const char *name)
                                         "log_statement",
                                         "session_replication_role",
                                         "passwordcheck.min_password_length",
+                                        "temp_file_limit",
                                         "trace_min_duration"};
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -449,6 +450,10 @@ static void refresh(struct settings *s, int i)
         s->log.trace_min_duration_ns = setting_limit_ns(s->values[i].now);
     } else if (strcmp(defs[i].name, "trace_sample_rate") == 0) {
         s->log.trace_sample_rate = strtod(s->values[i].now, NULL);
+    } else if (strcmp(defs[i].name, "temp_file_limit") == 0) {
+        long long kb;
+
+        s->temp_file_limit_kb = setting_in_unit(s->values[i].now, "kB", &kb) ? kb : -1;
     } else if (strcmp(defs[i].name, "lock_timeout") == 0) {
         s->lock_timeout_ns = setting_parse_ms(s->values[i].now) * 1000000;
     } else if (strcmp(defs[i].name, "transaction_age") == 0) {
@@ -826,6 +831,11 @@ bool settings_import(struct settings *s, struct bytes exported, struct arena *me
 const enum delegation_mode *settings_delegation(const struct settings *s)
 {
     return &s->delegation;
+}
+
+const int64_t *settings_temp_file_limit(const struct settings *s)
+{
+    return &s->temp_file_limit_kb;
 }
 
 uint64_t settings_version(const struct settings *s)

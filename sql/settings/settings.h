@@ -105,6 +105,8 @@ bool settings_import(struct settings *s, struct bytes exported, struct arena *me
 enum delegation_mode { DELEGATION_OFF, DELEGATION_AUTOMATIC, DELEGATION_FORCED };
 /* Returns the same object for the life of the settings. */
 const enum delegation_mode *settings_delegation(const struct settings *s);
+/* Likewise. It is in kB, and -1 without a limit. */
+const int64_t *settings_temp_file_limit(const struct settings *s);
 
 const char *settings_application_name(const struct settings *s); /* borrowed until it changes */
 /* Whether the client wants messages of this severity ("NOTICE", "WARNING"). */
