@@ -378,6 +378,15 @@ static bool has_hstore_operator(const struct citext_notes *q, const struct expr 
            (left == TYPE_UNKNOWN && type_of(q, e->op.right) == TYPE_HSTORE);
 }
 
+/* The extension has its own min() and max(). */
+static bool is_citext_extreme(const struct note *n)
+{
+    const struct expr_func *f = &n->e->func;
+
+    return n->e->kind == EXPR_FUNC && n->type == TYPE_CITEXT && f->schema == NULL &&
+           (strcmp(f->name, "min") == 0 || strcmp(f->name, "max") == 0);
+}
+
 static void qualify(struct citext_notes *q, const struct note *n)
 {
     struct expr *e = n->e;
@@ -394,6 +403,9 @@ static void qualify(struct citext_notes *q, const struct note *n)
         qualify_between(q, e);
     } else if (has_citext_operator(n)) {
         qualify_operator(q, e);
+    } else if (q->for_dump && is_citext_extreme(n)) {
+        e->func.schema = q->schema;
+        q->changed = true;
     } else if (q->for_dump && e->kind == EXPR_LIKE && e->like.like == LIKE_LIKE &&
                e->like.escape != NULL && type_of(q, e->like.arg) == TYPE_CITEXT) {
         e->like.like = LIKE_ILIKE;

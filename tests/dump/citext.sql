@@ -9,6 +9,8 @@ CREATE INDEX ON a (NULLIF(name, ''));
 INSERT INTO a VALUES (1, 'Ada');
 INSERT INTO b VALUES (1, 'ADA');
 CREATE FUNCTION same(x citext, y citext) RETURNS bool RETURN x = y AND x IS NOT DISTINCT FROM y;
+CREATE FUNCTION ends(x citext, y citext) RETURNS text
+    RETURN (SELECT min(v)::text || max(v)::text FROM (VALUES (x), (y)) AS t (v));
 CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''changed''; END';
 CREATE TRIGGER fixed BEFORE UPDATE ON b FOR EACH ROW WHEN (old.name IS DISTINCT FROM new.name)
     EXECUTE FUNCTION refuse();
@@ -37,5 +39,5 @@ CREATE VIEW answers AS SELECT "nullif" IS NULL AS n, d, c, mixed, r, f.l AND w.l
     (SELECT count(*) = 1 FROM joined) AS joined, (SELECT count(*) = 1 FROM merged) AS merged,
     (SELECT whole ->> 'id' = '1' AND bare::text = 'Ada' FROM aliased) AS aliased,
     (SELECT count(*) = 1 FROM using_alias) AS using_alias,
-    (SELECT count(*) = 1 FROM nested) AS nested
+    (SELECT count(*) = 1 FROM nested) AS nested, ends('a', 'B') = 'aB' AS ends
     FROM forms f, written w;
