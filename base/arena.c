@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/memory_guard.h"
+#include "base/reason.h"
 
 enum {
     BLOCK_MIN = 8 * 1024,
@@ -142,7 +143,8 @@ size_t arena_spill_budget(const struct arena *a)
 
 enum status arena_refuse_budget(size_t budget, struct err *err)
 {
-    (void)err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY, "out of memory");
+    (void)err_set_for(err, REASON_STATEMENT_MEMORY, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                      "out of memory");
     if (err == NULL)
         return ST_REJECT;
     (void)err_detail(err, "The statement needs more than its %zu bytes.", budget);

@@ -398,7 +398,7 @@ enum status script_close_captured(const struct staged *g, struct err *err)
 bool script_does_not_bind(const struct err *why)
 {
     return strncmp(why->sqlstate, "42", 2) == 0 || strncmp(why->sqlstate, "54", 2) == 0 ||
-           strncmp(why->sqlstate, "22", 2) == 0 ||
+           strncmp(why->sqlstate, "22", 2) == 0 || why->reason == REASON_STATEMENT_MEMORY ||
            strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0 ||
            strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
 }
