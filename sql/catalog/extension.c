@@ -59,6 +59,32 @@ bool extension_is_visible(const struct catalog *c, const struct search_path *pat
     return false;
 }
 
+const struct extension *extension_with_type(const char *name)
+{
+    const struct extension *e;
+
+    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
+        if (e->type != TYPE_UNKNOWN && strcmp(name, type_info(e->type)->name) == 0)
+            break;
+    }
+    return e;
+}
+
+bool extension_hides_type(const struct catalog *c, const struct search_path *path,
+                          const struct object *o)
+{
+    const struct object *installed = extension_installed(c, extension_with_type(o->name));
+    uint32_t id;
+
+    if (installed == NULL || path == NULL || catalog_is_temp(o->id))
+        return false;
+    for (size_t i = 0; (id = function_schema_at(c, path, NULL, i)) != 0 && id != o->schema; i++) {
+        if (id == installed->extension->schema)
+            return true;
+    }
+    return installed->extension->schema == 0;
+}
+
 enum sql_type extension_find_type(const struct catalog *c, const struct search_path *path,
                                   const struct qual_name *name)
 {
@@ -69,12 +95,10 @@ enum sql_type extension_find_type(const struct catalog *c, const struct search_p
         e = extension_by_id((uint32_t)strtoul(name->name, NULL, 10));
         return e == NULL ? TYPE_UNKNOWN : e->type;
     }
-    for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
-        if (e->type != TYPE_UNKNOWN && strcmp(name->name + array, type_info(e->type)->name) == 0 &&
-            extension_is_visible(c, path, e, name->schema))
-            return array ? type_array_of(e->type) : e->type;
-    }
-    return TYPE_UNKNOWN;
+    e = extension_with_type(name->name + array);
+    if (e == NULL || !extension_is_visible(c, path, e, name->schema))
+        return TYPE_UNKNOWN;
+    return array ? type_array_of(e->type) : e->type;
 }
 
 void installation_encode(struct buf *out, const struct installation *x)

@@ -28,6 +28,11 @@ bool extension_is_lent(const struct catalog *c, const struct object *installed);
 /* Is it installed in this schema; or, if that is NULL, in one on the path? */
 bool extension_is_visible(const struct catalog *c, const struct search_path *path,
                           const struct extension *e, const char *schema);
+/* Does the name of this type or relation, without a schema, mean an extension's type instead? */
+bool extension_hides_type(const struct catalog *c, const struct search_path *path,
+                          const struct object *o);
+/* Returns the extension whose type has that name, or NULL. */
+const struct extension *extension_with_type(const char *name);
 /* Returns the extension's type or array type that the name means, or TYPE_UNKNOWN. */
 enum sql_type extension_find_type(const struct catalog *c, const struct search_path *path,
                                   const struct qual_name *name);

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "sql/catalog/collations.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/oids.h"
@@ -344,7 +345,8 @@ struct qual_name names_shown(const struct catalog *c, const struct search_path *
     if (o->function != NULL    ? !function_is_visible(c, path, o)
         : o->collation != NULL ? collation_lookup(c, path, &name) != pg_oid(o->id)
                                : o->schema != 0 && o->extension == NULL &&
-                                     find(c, path, &name, object_is_type(o)) != o)
+                                     (find(c, path, &name, object_is_type(o)) != o ||
+                                      (object_is_type(o) && extension_hides_type(c, path, o))))
         name.schema = catalog_schema_name(c, o->schema);
     return name;
 }

@@ -5,6 +5,7 @@
 
 #include "base/err_text.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
 #include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
@@ -93,6 +94,9 @@ enum status names_type(const struct catalog *c, const struct search_path *path,
                                                     : find_type(c, path, name, &array);
     type = extension_find_type(c, path,
                                &(struct qual_name){.schema = name->schema, .name = name->name});
+    if (o != NULL && type != TYPE_UNKNOWN && name->schema == NULL &&
+        extension_hides_type(c, path, o))
+        o = NULL;
     if (o == NULL && type != TYPE_UNKNOWN && !name->setof) {
         *out = (struct named_type){name->array_dims > 0 ? type_array_of(type) : type, .typmod = -1};
         return name->mods.n == 0 ? ST_OK
@@ -211,17 +215,38 @@ static bool put_labels(struct buf *out, const struct catalog *c, const struct ma
     return true;
 }
 
+/* Would a user's object get the name? Restores run their scripts with public on the path. */
+static bool has_rival(const struct catalog *c, const struct search_path *path, const struct mark *m,
+                      struct bytes name)
+{
+    char text[CATALOG_NAME_MAX + 1];
+    uint32_t schema = catalog_schema(c, CATALOG_SCHEMA);
+    const struct object *type;
+    size_t n = 0;
+
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.len, (const char *)name.ptr);
+    if (m->kind == MARK_TYPE) {
+        type = type_by_path(c, temp_guard_lift(path), &(struct qual_name){.name = text});
+        return type != NULL && !extension_hides_type(c, path, type);
+    }
+    (void)catalog_functions(c, schema, text, &n); /* only how many */
+    for (size_t i = 0; n == 0 && (schema = function_schema_at(c, path, NULL, i)) != 0; i++)
+        (void)catalog_functions(c, schema, text, &n); /* likewise */
+    return n > 0;
+}
+
 /* Writes the type, function or operator of an extension. An operator is marked like a function
  * whose name is its quoted sign. */
 static void put_member(struct buf *out, const struct catalog *c, const struct search_path *path,
                        const struct extension *e, const struct mark *m)
 {
     const struct object *installed = extension_installed(c, e);
-    bool qualified = installed != NULL && !extension_is_visible(c, path, e, NULL);
     const char *name =
         m->kind == MARK_TYPE ? type_info(e->type)->name : strstr(m->begin, "\".") + 2;
     size_t len = m->kind == MARK_TYPE ? strlen(name) : (size_t)(m->end - name);
     bool sign = len > 2 && name[0] == '"';
+    bool qualified = installed != NULL && (!extension_is_visible(c, path, e, NULL) ||
+                                           has_rival(c, path, m, bytes_of(name, len)));
 
     if (qualified) {
         buf_printf(out, "%s", sign ? "OPERATOR(" : "");

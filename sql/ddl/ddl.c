@@ -188,7 +188,7 @@ static enum status follow_logging(struct change *c, struct err *err)
     return st;
 }
 
-enum status ddl_check_written_tables(const struct change *c, struct err *err)
+enum status ddl_check_written_tables(struct change *c, struct err *err)
 {
     bool compared = false;
     enum status st = ST_OK;
@@ -202,6 +202,7 @@ enum status ddl_check_written_tables(const struct change *c, struct err *err)
         now.schema = x->now->schema;
         now.name = x->now->name;
         TRY(ddl_check_relation_name(c, &now, err));
+        TRY(ddl_check_hidden_type(c, &now, err));
         if (was != NULL && !compared && row_type_fields_differ(was, &now)) {
             TRY(ddl_check_meanings(c, was, err));
             compared = true; /* that compares the whole change */
@@ -478,6 +479,8 @@ enum status ddl_put_object(struct change *c, const struct object *o, struct err 
         st = ddl_check_default_cycle(c, o, err);
     if (st == ST_OK)
         st = ddl_check_generated_cycle(c, o, err);
+    if (st == ST_OK)
+        st = ddl_check_hidden_type(c, o, err);
     if (st == ST_OK && o->kind == OBJECT_SCHEMA)
         st = ddl_record_schema_event(c, o, err);
     if (st != ST_OK)

@@ -9,6 +9,6 @@
 enum status ddl_check_relation_name(const struct change *c, const struct object *now,
                                     struct err *err) MRD_CHECKED;
 /* The same for all tables that the change has written, and also for their fields. */
-enum status ddl_check_written_tables(const struct change *c, struct err *err) MRD_CHECKED;
+enum status ddl_check_written_tables(struct change *c, struct err *err) MRD_CHECKED;
 
 #endif

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "placement/upgrade/cluster_rows.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
+#include "sql/ddl/ddl_function_replace.h"
 #include "sql/parse/ast_extension.h"
 #include "sql/reject.h"
 
@@ -40,6 +43,56 @@ static enum status check_version(const struct extension *e, const char *version,
                    e->version);
 }
 
+static enum status type_exists(const char *name, struct err *err)
+{
+    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists", name);
+}
+
+static bool names_a_type(const struct object *o)
+{
+    return object_is_type(o) || o->table != NULL || o->view != NULL;
+}
+
+enum status ddl_check_hidden_type(struct change *c, const struct object *o, struct err *err)
+{
+    const struct object *x =
+        names_a_type(o) ? extension_installed(c->catalog, extension_with_type(o->name)) : NULL;
+    const struct object *was = x != NULL ? catalog_object_by_id(c->named, o->id) : NULL;
+    struct object written;
+
+    if (x == NULL || x->extension->schema != o->schema ||
+        (was != NULL && was->schema == o->schema && strcmp(was->name, o->name) == 0))
+        return ST_OK;
+    for (const struct ref_link *l = refs_to(c->catalog, x->id); l != NULL; l = l->next) {
+        if (l->ref->form != REF_TYPE && l->ref->form != REF_CAST)
+            continue;
+        (void)type_exists(o->name, err);
+        return err_detail(err, "It belongs to extension \"%s\", and %s \"%s\" uses it.", x->name,
+                          object_noun(l->from), l->from->name);
+    }
+    /* Writing it orders this change with those that are adding a use. */
+    written = *x;
+    written.version++;
+    return ddl_put_object(c, &written, err);
+}
+
+/* Definitions that use the extension would be dumped with names that mean those objects. */
+static enum status check_namesakes(const struct change *c, const struct installation *to,
+                                   struct err *err)
+{
+    const struct catalog *all = c->catalog;
+
+    for (const struct object *o = all->objects; o < all->objects + all->n_objects; o++) {
+        if (ddl_hides_function(o, to))
+            return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_FUNCTION,
+                           "function %s already exists in schema \"%s\"", o->name,
+                           catalog_schema_name(all, o->schema));
+        if (o->schema == to->schema && names_a_type(o) && extension_with_type(o->name) == to->of)
+            return type_exists(o->name, err);
+    }
+    return ST_OK;
+}
+
 static enum status check_type_name(const struct change *c, const struct installation *x,
                                    struct err *err)
 {
@@ -48,10 +101,7 @@ static enum status check_type_name(const struct change *c, const struct installa
             ? NULL
             : catalog_object(c->catalog, x->schema, type_info(x->of->type)->name);
 
-    if (namesake == NULL || !object_is_type(namesake))
-        return ST_OK;
-    return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "type \"%s\" already exists",
-                   namesake->name);
+    return namesake != NULL && object_is_type(namesake) ? type_exists(namesake->name, err) : ST_OK;
 }
 
 static enum status check_installable(const struct change *c, const struct extension_stmt *s,
@@ -109,6 +159,8 @@ static enum status move(struct change *c, const struct object *was, const struct
     o.version++;
     o.owner = owner;
     o.extension = to;
+    if (to->schema != was->extension->schema)
+        TRY(check_namesakes(c, to, err));
     TRY(check_shadowed(c, to->of, err));
     c->changed = true;
     TRY(ddl_put_object(c, &o, err));
@@ -156,6 +208,16 @@ out:
     return st;
 }
 
+/* Its new owner could drop the columns that use it. A restore that fails drops what it has staged,
+ * and would take the copy's columns along. */
+static bool may_take_over(const struct change *c, const struct extension_stmt *s,
+                          const struct object *installed)
+{
+    return extension_is_lent(c->catalog, installed) &&
+           (ddl_is_free(c) || rights_owns(c->catalog, c->owner, installed)) &&
+           (s->schema == NULL || !is_staging_name(s->schema));
+}
+
 static enum status create(struct change *c, const struct extension_stmt *s, struct err *err)
 {
     const struct ident *name = &s->names.items[0];
@@ -167,10 +229,7 @@ static enum status create(struct change *c, const struct extension_stmt *s, stru
                       "extension \"%s\" is not available", name->name);
         return err_hint(err, "pg_available_extensions lists those that are.");
     }
-    /* A restore that fails drops what it has staged, and would take the copy's columns along. */
-    if (!extension_is_built_in(e) &&
-        (installed == NULL || (extension_is_lent(c->catalog, installed) &&
-                               (s->schema == NULL || !is_staging_name(s->schema)))))
+    if (!extension_is_built_in(e) && (installed == NULL || may_take_over(c, s, installed)))
         return install(c, s, e, installed, err);
     if (!s->conditional)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "extension \"%s\" already exists",
@@ -238,7 +297,6 @@ static enum status set_schema(struct change *c, const struct extension_stmt *s, 
                        "permission denied for schema pg_catalog");
     if (to.schema != 0)
         TRY(ddl_check_create_in(c, c->owner, to.schema, err));
-    TRY(check_type_name(c, &to, err));
     st = move(c, o, &to, o->owner, err);
 out:
     return st;

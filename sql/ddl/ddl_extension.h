@@ -8,5 +8,9 @@
 
 /* Runs CREATE, DROP or COMMENT ON EXTENSION, and checks its privileges. */
 enum status ddl_extension(struct change *c, const void *stmt, struct err *err) MRD_CHECKED;
+/* Fails if a new, renamed or moved type or relation has the name of an extension's type that is in
+ * use. No dump could tell the two apart. */
+enum status ddl_check_hidden_type(struct change *c, const struct object *o,
+                                  struct err *err) MRD_CHECKED;
 
 #endif

@@ -95,29 +95,28 @@ enum status ddl_check_replacement(const struct change *c, const struct object *o
                                               : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
-static bool has_same_inputs(const struct func *of_extension, const struct function_def *f)
+static bool takes_same_call(const struct func *of_extension, const struct function_def *f)
 {
     const struct function_arg *a;
     size_t i = 0;
 
     for (; (a = function_input(f, i)) != NULL; i++) {
-        if (i == (size_t)of_extension->n_args || a->type.domain != 0 ||
-            a->type.type != of_extension->args[i])
+        if (i == (size_t)of_extension->n_args)
+            return a->default_sql != NULL;
+        if (a->type.domain != 0 || a->type.type != of_extension->args[i])
             return false;
     }
     return i == (size_t)of_extension->n_args;
 }
 
-static bool hides_function(const struct catalog *c, const struct object *o,
-                           const struct extension *e)
+bool ddl_hides_function(const struct object *o, const struct installation *x)
 {
-    const struct object *installed = extension_installed(c, e);
     const struct func *f = NULL;
 
-    if (installed == NULL || installed->extension->schema != o->schema)
+    if (o->function == NULL || x->schema != o->schema)
         return false;
-    while ((f = extension_next_function(e, o->name, f)) != NULL) {
-        if (has_same_inputs(f, o->function))
+    while ((f = extension_next_function(x->of, o->name, f)) != NULL) {
+        if (takes_same_call(f, o->function))
             return true;
     }
     return false;
@@ -145,7 +144,8 @@ enum status ddl_check_hidden_function(struct change *c, const struct object *o, 
     for (size_t i = 0; (e = extension_at(i)) != NULL; i++) {
         struct object installed;
 
-        if (!hides_function(c->catalog, o, e))
+        if (extension_installed(c->catalog, e) == NULL ||
+            !ddl_hides_function(o, extension_installed(c->catalog, e)->extension))
             continue;
         /* Writing it orders this change with those that are adding a call. */
         installed = *extension_installed(c->catalog, e);
