@@ -304,10 +304,16 @@ static void qualify_in(struct citext_notes *q, struct expr *e)
     const char *sign = e->in.negated ? "<>" : "=";
     bool found = e->in.arg->kind != EXPR_ROW; /* values are cast to one type */
 
-    for (size_t i = 0; i < all.n; i++)
-        all.items[i] = e->in.arg->kind == EXPR_ROW || type_of(q, all.items[i]) == TYPE_TEXT
-                           ? comparison(q, e->in.arg, sign, all.items[i], &found)
-                           : operation(q, e->in.arg, sign, all.items[i]);
+    for (size_t i = 0; i < all.n; i++) {
+        const enum sql_type type = type_of(q, all.items[i]);
+
+        if (e->in.arg->kind == EXPR_ROW || type == TYPE_TEXT)
+            all.items[i] = comparison(q, e->in.arg, sign, all.items[i], &found);
+        else if (type == TYPE_UNKNOWN && type_of(q, e->in.arg) == TYPE_UNKNOWN)
+            all.items[i] = operation(q, e->in.arg, sign, cast(q, all.items[i], TYPE_CITEXT));
+        else
+            all.items[i] = operation(q, e->in.arg, sign, all.items[i]);
+    }
     if (found)
         *e = (struct expr){.kind = e->in.negated ? EXPR_AND : EXPR_OR, .list = all};
 }
@@ -370,6 +376,16 @@ static void qualify_operator(struct citext_notes *q, struct expr *e)
         qualify_in(q, e);
 }
 
+static void qualify_similar(struct citext_notes *q, struct expr *e)
+{
+    struct expr *regex = parsed(q, "pg_catalog.similar_to_escape(NULL, NULL)");
+
+    regex->func.args.items[0] = e->like.pattern;
+    regex->func.args.items[1] = e->like.escape;
+    regex->func.args.n = e->like.escape != NULL ? 2 : 1;
+    *e = *operation(q, e->like.arg, e->like.negated ? "!~" : "~", regex);
+}
+
 static bool has_hstore_operator(const struct citext_notes *q, const struct expr *e)
 {
     enum sql_type left = e->op.left != NULL ? type_of(q, e->op.left) : TYPE_UNKNOWN;
@@ -403,6 +419,9 @@ static void qualify(struct citext_notes *q, const struct note *n)
         qualify_between(q, e);
     } else if (has_citext_operator(n)) {
         qualify_operator(q, e);
+    } else if (e->kind == EXPR_LIKE && e->like.like == LIKE_SIMILAR &&
+               type_of(q, e->like.arg) == TYPE_CITEXT) {
+        qualify_similar(q, e);
     } else if (q->for_dump && is_citext_extreme(n)) {
         e->func.schema = q->schema;
         q->changed = true;

@@ -500,7 +500,8 @@ static void print_in(struct printer *p, const struct bx *e)
     }
     open(p);
     print_inside(p, arg, e, true);
-    if (!in_list_is_like_array(e)) {
+    /* IN cannot name the schema of an extension's operator. */
+    if (!in_list_is_like_array(e) && arg->type != TYPE_CITEXT) {
         put(p, e->in.negated ? " NOT IN (" : " IN (");
         print_list(p, e->in.items, e->in.n);
         put(p, ")");

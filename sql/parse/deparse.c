@@ -165,10 +165,11 @@ static void put_sort(struct buf *out, const struct sort_list *l)
         if (i > 0)
             put(out, ", ");
         put_expr(out, s->expr);
-        if (s->using_op != NULL) {
+        /* PostgreSQL looks an operator up on the search path, so DESC stands for USING >. */
+        if (s->using_op != NULL && strcmp(s->using_op, "<") != 0 && strcmp(s->using_op, ">") != 0) {
             put(out, " USING ");
             put(out, s->using_op);
-        } else if (s->desc)
+        } else if (s->using_op != NULL ? s->using_op[0] == '>' : s->desc)
             put(out, " DESC");
         if (s->nulls != NULLS_DEFAULT)
             put(out, s->nulls == NULLS_FIRST ? " NULLS FIRST" : " NULLS LAST");

@@ -11,6 +11,9 @@ INSERT INTO b VALUES (1, 'ADA');
 CREATE FUNCTION same(x citext, y citext) RETURNS bool RETURN x = y AND x IS NOT DISTINCT FROM y;
 CREATE FUNCTION ends(x citext, y citext) RETURNS text
     RETURN (SELECT min(v)::text || max(v)::text FROM (VALUES (x), (y)) AS t (v));
+CREATE FUNCTION alike(x citext) RETURNS bool RETURN x SIMILAR TO 'AD%' AND 'ADA' IN (x, 'y') AND
+    x NOT SIMILAR TO 'AD!%' ESCAPE '!' AND
+    (SELECT v FROM (VALUES (x), ('Zoe'), ('bo')) AS t (v) ORDER BY v USING > LIMIT 1) = 'Zoe';
 CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''changed''; END';
 CREATE TRIGGER fixed BEFORE UPDATE ON b FOR EACH ROW WHEN (old.name IS DISTINCT FROM new.name)
     EXECUTE FUNCTION refuse();
@@ -26,6 +29,8 @@ CREATE VIEW written AS SELECT rank() OVER (), (k, name) = (1, 'ADA') AS r1,
     (k, name) BETWEEN (1, 'ab') AND (1, 'ae') AS r4, (k, name) = (SELECT k, name FROM b) AS r5,
     (k, name) IS NOT DISTINCT FROM (1, 'ADA') AS r6, name LIKE 'AD!A' ESCAPE '!' AS l,
     name BETWEEN SYMMETRIC 'ae' AND 'ab' AS s FROM a;
+CREATE VIEW listed AS SELECT a.name IN (b.name, 'x') AND NOT a.name NOT IN (b.name, 'x') AS i
+    FROM a, b;
 CREATE VIEW joined AS SELECT name, count(*) FROM a JOIN b USING (k, name) GROUP BY name;
 CREATE VIEW merged AS SELECT rank() OVER (ORDER BY name), * FROM a NATURAL FULL JOIN b;
 CREATE VIEW aliased AS SELECT j.*, name AS bare, to_jsonb(j) AS whole
@@ -39,5 +44,6 @@ CREATE VIEW answers AS SELECT "nullif" IS NULL AS n, d, c, mixed, r, f.l AND w.l
     (SELECT count(*) = 1 FROM joined) AS joined, (SELECT count(*) = 1 FROM merged) AS merged,
     (SELECT whole ->> 'id' = '1' AND bare::text = 'Ada' FROM aliased) AS aliased,
     (SELECT count(*) = 1 FROM using_alias) AS using_alias,
-    (SELECT count(*) = 1 FROM nested) AS nested, ends('a', 'B') = 'aB' AS ends
+    (SELECT count(*) = 1 FROM nested) AS nested, ends('a', 'B') = 'aB' AS ends,
+    alike('Ada'), (TABLE listed) AS listed
     FROM forms f, written w;

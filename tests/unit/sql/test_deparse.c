@@ -75,7 +75,7 @@ static void statement_is_printed_with_all_its_clauses(void **state)
 {
     static const char *const cases[][2] = {
         {"select a from t order by a using > nulls last limit 1",
-         "SELECT a FROM t ORDER BY a USING > NULLS LAST LIMIT 1"},
+         "SELECT a FROM t ORDER BY a DESC NULLS LAST LIMIT 1"},
         {"select sum(a) over w from t window w as (partition by b order by c desc)",
          "SELECT sum(a) OVER w FROM t WINDOW w AS (PARTITION BY b ORDER BY c DESC)"},
         {"select sum(a) over (w rows 1 + 1 preceding exclude ties), rank() over (w) from t window "
