@@ -208,11 +208,15 @@ static enum status reclaim_extensions(struct restore_run *run, uint32_t schema, 
         if (o->extension == NULL || o->extension->schema != schema)
             continue;
         TRY(session_catalog(run->session, err));
-        if (restore_reclaims_extension(&run->request, run->session->catalog, o))
-            TRY(restore_sql(run,
-                            arena_printf(&run->mem, "ALTER EXTENSION %s SET SCHEMA %s",
-                                         dump_ident(o->name, &run->mem), name),
-                            err));
+        if (!restore_reclaims_extension(&run->request, run->session->catalog, o))
+            continue;
+        st = restore_sql(run,
+                         arena_printf(&run->mem, "ALTER EXTENSION %s SET SCHEMA %s",
+                                      dump_ident(o->name, &run->mem), name),
+                         err);
+        if (st == ST_REJECT)
+            (void)err_hint(err, "A copy has borrowed extension %s. Drop that copy first.", o->name);
+        TRY(st);
     }
 out:
     return st;

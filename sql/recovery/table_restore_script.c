@@ -340,12 +340,14 @@ static void close_policy(struct restore_run *run, struct dump_statement *stateme
     statement->policy = NULL;
 }
 
-/* A policy of a copy may not bind, as when it passes the row to a function. */
+/* A policy of a copy may not bind, as when it passes the row to a function. In a database, only a
+ * view that was left out is such a cause. */
 static bool close_failed_policy(const struct staged *g, const struct dump_statement *failed,
                                 const struct err *why)
 {
-    if (failed->policy == NULL || g->run->request.kind != RESTORE_TABLES ||
-        strncmp(why->sqlstate, "42", 2) != 0)
+    const char *cause = g->run->request.kind == RESTORE_TABLES ? "42" : SQLSTATE_UNDEFINED_TABLE;
+
+    if (failed->policy == NULL || strncmp(why->sqlstate, cause, strlen(cause)) != 0)
         return false;
     close_policy(
         g->run, &g->script.items[failed - g->script.items],

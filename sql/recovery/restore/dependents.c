@@ -643,7 +643,9 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         d->why_lost = "it needs an object that is skipped";
     }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (!restore_creates(r, then, o))
+        /* An extension may have been installed again since its users were dropped with it. */
+        if (!restore_creates(r, then, o) &&
+            (o->extension == NULL || !restore_has_schema(r, o->extension->schema)))
             continue;
         if (o->table != NULL)
             add_attachment(&s, o);

@@ -179,13 +179,15 @@ static bool follow_extension(struct edits *edits, const struct naming *n,
                                   : NULL;
     struct installation moved;
 
-    if (is == NULL || is->extension->schema == 0 ||
+    if (is == NULL ||
         strcmp(extension_schema_name(today, is), extension_schema_name(n->then, &o)) == 0)
         return false;
-    moved = (struct installation){o.extension->of, o.extension->database, (*io_id)++};
+    moved = (struct installation){o.extension->of, o.extension->database,
+                                  is->extension->schema != 0 ? (*io_id)++ : 0};
     o.extension = &moved;
     add_edit(edits, &o, n->mem);
-    add_schema(edits, n->request, moved.schema, extension_schema_name(today, is), n->mem);
+    if (moved.schema != 0) /* pg_catalog has no row */
+        add_schema(edits, n->request, moved.schema, extension_schema_name(today, is), n->mem);
     return true;
 }
 
@@ -256,12 +258,67 @@ static const struct table *with_index_names(const struct table *t, const char *c
     return copy;
 }
 
+struct renaming {
+    const struct catalog *then;
+    const struct new_name *names;
+    size_t n_names;
+    const struct object *object; /* whose literals are read */
+    struct arena *mem;
+};
+
+static const char *renamed_literal(void *arg, struct bytes text)
+{
+    const struct renaming *r = arg;
+    const struct ref literal = {.form = REF_INDEX_NAME,
+                                .name = arena_strndup(r->mem, (const char *)text.ptr, text.len)};
+    const struct index *ix = ref_index(r->then, r->object, &literal);
+    const struct object *o = ref_target(r->then, r->object, &literal);
+
+    for (const struct new_name *n = r->names; ix != NULL && n < r->names + r->n_names; n++) {
+        if (n->id == o->id && n->indexes != NULL)
+            return arena_printf(r->mem, "%s.%s", dump_ident(n->name.schema, r->mem),
+                                dump_ident(n->indexes[ix - o->table->indexes], r->mem));
+    }
+    return NULL;
+}
+
+struct edited_objects {
+    ARRAY_OF(struct object)
+};
+
+static bool has_object(const struct edited_objects *all, uint32_t id)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->items[i].id == id)
+            return true;
+    }
+    return false;
+}
+
+/* A literal stores an index by its name. Adds the objects that have one, and restates them. */
+static void follow_renamed_indexes(const struct catalog *source_all, struct renaming r,
+                                   struct edited_objects *io)
+{
+    for (const struct new_name *n = r.names; n < r.names + r.n_names; n++) {
+        for (const struct ref_link *l = refs_to(r.then, n->id); l != NULL; l = l->next) {
+            if (l->ref->form == REF_INDEX_NAME && !has_object(io, l->from->id))
+                *ARRAY_PUSH(io) = *catalog_object_by_id(source_all, l->from->id);
+        }
+    }
+    for (struct object *o = io->items; o < io->items + io->n; o++) {
+        r.object = catalog_object_by_id(r.then, o->id);
+        (void)ddl_rename_literals(r.then, r.object, renamed_literal, &r, r.mem,
+                                  o); /* o stays if none */
+    }
+}
+
 enum status staging_renamed_catalog(struct catalog *source_all, const struct restore_spec *r,
                                     const struct new_name *names, size_t n, struct catalog **out,
                                     struct err *err)
 {
     struct catalog *then = catalog_of_database(source_all, r->source_database);
     uint32_t next_id = first_unused_id(source_all), *schemas;
+    struct edited_objects objects = {0};
     struct edits edits = {0};
     struct arena mem;
     enum status st;
@@ -272,8 +329,11 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
     }
     arena_init(&mem, 0);
     schemas = arena_alloc(&mem, n * sizeof *schemas);
+    for (size_t i = 0; i < n; i++)
+        *ARRAY_PUSH(&objects) = *catalog_object_by_id(source_all, names[i].id);
+    follow_renamed_indexes(source_all, (struct renaming){then, names, n, .mem = &mem}, &objects);
     for (size_t i = 0; i < n; i++) {
-        struct object o = *catalog_object_by_id(source_all, names[i].id);
+        struct object *o = &objects.items[i];
 
         schemas[i] = catalog_schema(then, names[i].name.schema);
         for (size_t k = 0; schemas[i] == 0 && k < i; k++)
@@ -282,12 +342,14 @@ enum status staging_renamed_catalog(struct catalog *source_all, const struct res
             schemas[i] = next_id++;
             add_schema(&edits, r, schemas[i], names[i].name.schema, &mem);
         }
-        o.name = names[i].name.name;
-        o.schema = schemas[i];
+        o->name = names[i].name.name;
+        o->schema = schemas[i];
         if (names[i].indexes != NULL)
-            o.table = with_index_names(o.table, names[i].indexes, &mem);
-        add_edit(&edits, &o, &mem);
+            o->table = with_index_names(o->table, names[i].indexes, &mem);
     }
+    for (size_t i = 0; i < objects.n; i++)
+        add_edit(&edits, &objects.items[i], &mem);
+    ARRAY_FINI(&objects);
     qsort(edits.items, edits.n, sizeof *edits.items, by_id);
     st = apply_edits(source_all, r, &edits, out, err);
     catalog_unref(then);

@@ -101,7 +101,7 @@ out:
 static enum status check_extension(const struct need *n, struct err *err)
 {
     const struct restore_check *c = n->c;
-    const char *schema = catalog_schema_name(c->then->catalog, n->was->extension->schema);
+    const char *schema = extension_schema_name(c->then->catalog, n->was);
     const struct object *is = extension_installed(c->now, n->was->extension->of);
 
     if (catalog_schema(c->now, schema) == 0 &&
@@ -114,16 +114,15 @@ static enum status check_extension(const struct need *n, struct err *err)
         return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
                         extension_schema_name(c->now, is));
     }
-    /* The script names today's schema, unless that is pg_catalog. */
-    if (is != NULL && is->extension->schema != 0 &&
-        !restore_creates(c->request, c->then->catalog, n->was)) {
+    /* The script names today's schema. */
+    if (is != NULL && !restore_creates(c->request, c->then->catalog, n->was)) {
         const struct object *before =
             c->before != NULL ? extension_installed(c->before, n->was->extension->of) : NULL;
 
         schema = before != NULL ? extension_schema_name(c->before, before)
                                 : extension_schema_name(c->now, is);
     }
-    if (is != NULL && strcmp(catalog_schema_name(c->now, is->extension->schema), schema) == 0)
+    if (is != NULL && strcmp(extension_schema_name(c->now, is), schema) == 0)
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                   "extension %s is not installed in schema %s", n->was->name, schema);

@@ -298,6 +298,17 @@ bool restore_reclaims_extension(const struct restore_spec *r, const struct catal
     return !r->inert && is != NULL && extension_is_lent(now, is);
 }
 
+static bool is_needed(const struct restore_check *c, const struct object *extension)
+{
+    const struct catalog *then = c->then->catalog;
+
+    for (const struct ref_link *l = refs_to(then, extension->id); l != NULL; l = l->next) {
+        if (restore_creates(c->request, then, l->from))
+            return true;
+    }
+    return false;
+}
+
 /* Dropping the schema that has it today would take the restored columns of its types along. */
 static void warn_of_shared_extensions(const struct restore_check *c)
 {
@@ -305,12 +316,13 @@ static void warn_of_shared_extensions(const struct restore_check *c)
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
         const struct object *is =
-            o->extension != NULL && restore_has_schema(c->request, o->extension->schema)
-                ? extension_installed(c->now, o->extension->of)
-                : NULL;
+            o->extension != NULL ? extension_installed(c->now, o->extension->of) : NULL;
 
-        if (is != NULL && !restore_spec_has(c->request, o->id) &&
-            !restore_reclaims_extension(c->request, c->now, o))
+        if (is == NULL || restore_spec_has(c->request, o->id))
+            continue;
+        if (restore_has_schema(c->request, o->extension->schema)
+                ? !restore_reclaims_extension(c->request, c->now, o)
+                : extension_is_lent(c->now, is) && is_needed(c, o))
             c->warn(c->arg,
                     arena_printf(c->then->mem,
                                  "extension %s is not copied, so dropping schema %s would drop the "
@@ -602,7 +614,7 @@ void check_warn(const struct restore_check *c)
     }
     if (r->kind != RESTORE_DATABASE)
         check_warn_of_attributes(c);
-    if (r->n_schemas > 0)
+    if (r->kind == RESTORE_TABLES)
         warn_of_shared_extensions(c);
     if (r->n_schemas > 0 && !r->inert && r->new_schema[0] != '\0')
         warn_of_old_schema_name(c);
