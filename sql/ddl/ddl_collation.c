@@ -70,7 +70,8 @@ static enum status find(const struct change *c, const struct qual_name *name,
     uint32_t id;
     enum status st;
 
-    TRY(ddl_check_schema(c->catalog, name, err));
+    if (name->schema != NULL && strcmp(name->schema, "pg_catalog") != 0)
+        TRY(ddl_check_schema(c->catalog, name, err));
     TRY(collation_find(c->catalog, c->env->env->path, name, &id, err));
     (void)collation_by_id(c->catalog, id, out); /* it has just been found */
 out:

@@ -4,7 +4,7 @@ CREATE COLLATION icu.nat (provider = icu, locale = 'en@colNumeric=yes');
 CREATE COLLATION ci (PROVIDER = 'icu', LOCALE = 'und-u-ks-level1', DETERMINISTIC = false);
 CREATE COLLATION IF NOT EXISTS ci FROM "C";
 CREATE COLLATION ci FROM "C";
-CREATE COLLATION bytes FROM "C";
+CREATE COLLATION bytes FROM pg_catalog."C";
 CREATE COLLATION x FROM "default";
 CREATE COLLATION x (provider = icu);
 CREATE COLLATION x (provider = other, locale = 'C');
