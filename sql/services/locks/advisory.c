@@ -13,6 +13,7 @@
 #include "base/wait_state.h"
 #include "sql/catalog/catalog.h"
 #include "sql/limits.h"
+#include "sql/services/locks/advisory_rows.h"
 #include "txn/admin/shown.h"
 #include "txn/admin/version.h"
 #include "txn/core/conflict.h"
@@ -20,9 +21,7 @@
 #include "txn/gateway/row_locks.h"
 #include "txn/run.h"
 
-enum { POINTS = 1, HOLDERS, LEASES }; /* index ids of their table */
 enum {
-    ROW_FORMAT = 1,
     TRIES = 50,
     TRY_NS = NS_PER_MS, /* who does not want to wait waits so long for others' transactions */
     RELEASE_S = 2,      /* and so long for the locks of those that have ended */
@@ -74,127 +73,6 @@ static enum status lost(struct err *err)
     return err_hint(err, "Reconnect, or release them with pg_advisory_unlock_all().");
 }
 
-/* Rows */
-
-static void put_table(struct buf *key, unsigned index)
-{
-    key_put_id(key, CATALOG_DATABASE);
-    key_put_id(key, CATALOG_TABLE_ADVISORY);
-    key_put_id(key, index);
-}
-
-static void put_lock(struct buf *key, unsigned index, const struct func_lock *lock)
-{
-    put_table(key, index);
-    if (lock->of_slot)
-        key_put_null(key, KEY_ASC);
-    else
-        key_put_bool(key, lock->pair, KEY_ASC);
-    key_put_int(key, lock->key, KEY_ASC);
-}
-
-static void put_lease(struct buf *key, struct txn_id id)
-{
-    put_table(key, LEASES);
-    key_put_int(key, id.start, KEY_ASC);
-    key_put_int(key, id.gateway, KEY_ASC);
-    key_put_int(key, id.counter, KEY_ASC);
-}
-
-struct holder_row {
-    struct txn_id lease;
-    int64_t number;
-    bool shared;
-    uint32_t database; /* at the end of the value, but not in the key; 0: it counts in all */
-    uint32_t session;  /* follows it; 0: not known */
-};
-
-static void put_holder(struct buf *b, const struct holder_row *h)
-{
-    buf_put_u8(b, ROW_FORMAT);
-    buf_put_u64(b, (uint64_t)h->lease.start);
-    buf_put_u32(b, h->lease.gateway);
-    buf_put_u32(b, h->lease.counter);
-    buf_put_u64(b, (uint64_t)h->number);
-    buf_put_u8(b, h->shared);
-}
-
-static enum status damaged(struct err *err)
-{
-    return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED,
-                   "an advisory lock record is damaged or has an unknown format");
-}
-
-static enum status read_holder(struct bytes value, struct holder_row *out, struct err *err)
-{
-    struct rd r = rd_of(value);
-    uint8_t format = rd_u8(&r);
-
-    out->lease.start = (tstamp)rd_u64(&r);
-    out->lease.gateway = rd_u32(&r);
-    out->lease.counter = rd_u32(&r);
-    out->number = (int64_t)rd_u64(&r);
-    out->shared = rd_u8(&r) != 0;
-    out->database = !r.bad && rd_left(&r) > 0 ? rd_u32(&r) : 0;
-    out->session = !r.bad && rd_left(&r) > 0 ? rd_u32(&r) : 0;
-    return r.bad || format != ROW_FORMAT ? damaged(err) : ST_OK;
-}
-
-/* Its key says the same as its value, behind the lock. */
-static void holder_row(const struct func_lock *lock, const struct advisory_holder *me,
-                       struct buf *key, struct buf *value)
-{
-    put_holder(value, &(struct holder_row){me->lease, me->number, lock->shared, 0, 0});
-    put_lock(key, HOLDERS, lock);
-    key_put_bytes(key, buf_bytes(value), KEY_ASC);
-}
-
-struct lease_row {
-    tstamp until;
-    bool closed; /* others have found it lapsed: it will not be renewed */
-};
-
-static enum status lease_get(struct txn *t, struct txn_id id, enum txn_lock lock,
-                             struct lease_row *out, struct err *err)
-{
-    struct buf key = {0};
-    struct arena mem;
-    struct bytes value;
-    struct rd r;
-    uint8_t format;
-    enum status st = ST_OK;
-
-    arena_init(&mem, 0);
-    put_lease(&key, id);
-    TRY(txn_get(t, buf_bytes(&key), lock, &mem, &value, NULL, err));
-    r = rd_of(value);
-    format = rd_u8(&r);
-    out->until = (tstamp)rd_u64(&r);
-    out->closed = rd_u8(&r) != 0;
-    if (r.bad || format != ROW_FORMAT)
-        st = damaged(err);
-out:
-    arena_fini(&mem);
-    buf_fini(&key);
-    return st;
-}
-
-static enum status lease_put(struct txn *t, struct txn_id id, const struct lease_row *l,
-                             struct err *err)
-{
-    struct buf key = {0}, value = {0};
-    enum status st;
-
-    put_lease(&key, id);
-    buf_put_u8(&value, ROW_FORMAT);
-    buf_put_u64(&value, (uint64_t)l->until);
-    buf_put_u8(&value, l->closed);
-    st = txn_put(t, buf_bytes(&key), buf_bytes(&value), err);
-    buf_fini(&key);
-    buf_fini(&value);
-    return st;
-}
-
 /* Transactions of their own */
 
 /* As young as can be: it wounds nobody. */
@@ -220,14 +98,14 @@ static enum status change(struct advisory *a, const struct txn_patience *how, tx
 static enum status close_lease(struct txn *t, void *arg, struct err *err)
 {
     struct lease_row row;
-    enum status st = lease_get(t, *(struct txn_id *)arg, TXN_LOCK_EXCLUSIVE, &row, err);
+    enum status st = advisory_lease_get(t, *(struct txn_id *)arg, TXN_LOCK_EXCLUSIVE, &row, err);
 
     if (st != ST_OK)
         return st;
     if (!row.closed && row.until >= txn_id_of(t).start)
         return ST_NOTFOUND; /* it was renewed meanwhile */
     row.closed = true;
-    return lease_put(t, *(struct txn_id *)arg, &row, err);
+    return advisory_lease_put(t, *(struct txn_id *)arg, &row, err);
 }
 
 /* With all locks that rest on it. */
@@ -241,19 +119,19 @@ static enum status remove_lease(struct txn *t, void *arg, struct err *err)
     struct holder_row h;
     enum status st = ST_OK;
 
-    put_table(&start, HOLDERS);
-    put_table(&end, LEASES);
+    advisory_put_table(&start, HOLDERS);
+    advisory_put_table(&end, LEASES);
     opts.start = buf_bytes(&start);
     opts.end = buf_bytes(&end);
     TRY(txn_scan_open(t, &opts, &scan, err));
     while ((st = txn_scan_next(scan, &k, &v, err)) == ST_OK) {
-        TRY(read_holder(v, &h, err));
+        TRY(advisory_read_holder(v, &h, err));
         if (txn_id_eq(h.lease, *id))
             TRY(txn_delete(t, k, err));
     }
     st = st == ST_NOTFOUND ? ST_OK : st;
     TRY(st);
-    put_lease(&key, *id);
+    advisory_put_lease(&key, *id);
     TRY(txn_delete(t, buf_bytes(&key), err));
 out:
     txn_scan_close(scan);
@@ -301,11 +179,11 @@ static enum status renew(struct txn *t, void *arg, struct err *err)
     if (id.start == 0)
         id = txn_id_of(t);
     else
-        TRY(lease_get(t, id, TXN_LOCK_EXCLUSIVE, &row, err));
+        TRY(advisory_lease_get(t, id, TXN_LOCK_EXCLUSIVE, &row, err));
     if (r->id.start != 0 && row.closed)
         return ST_NOTFOUND;
     r->until = txn_id_of(t).start + r->lasts_ns;
-    TRY(lease_put(t, id, &(struct lease_row){.until = r->until}, err));
+    TRY(advisory_lease_put(t, id, &(struct lease_row){.until = r->until}, err));
     if (r->id.start == 0)
         r->id = id;
 out:
@@ -377,7 +255,7 @@ static enum status weigh(struct txn *t, const struct holder_row *h, struct other
                          struct err *err)
 {
     struct lease_row lease;
-    enum status st = lease_get(t, h->lease, TXN_LOCK_SHARED, &lease, err);
+    enum status st = advisory_lease_get(t, h->lease, TXN_LOCK_SHARED, &lease, err);
 
     if (st == ST_NOTFOUND)
         return ST_OK;
@@ -404,14 +282,14 @@ static enum status find_others(struct txn *t, const struct func_lock *lock,
     enum status st = ST_OK;
 
     *out = (struct others){0};
-    put_lock(&start, HOLDERS, lock);
-    put_lock(&end, HOLDERS, lock);
+    advisory_put_lock(&start, HOLDERS, lock);
+    advisory_put_lock(&end, HOLDERS, lock);
     (void)key_prefix_end(&end); /* there is one: ids begin it */
     opts.start = buf_bytes(&start);
     opts.end = buf_bytes(&end);
     TRY(txn_scan_open(t, &opts, &scan, err));
     while ((st = txn_scan_next(scan, &k, &v, err)) == ST_OK) {
-        TRY(read_holder(v, &h, err));
+        TRY(advisory_read_holder(v, &h, err));
         if ((txn_id_eq(h.lease, me->lease) && h.number == me->number) || (h.shared && lock->shared))
             continue;
         if (h.database == 0 || h.database == me->database)
@@ -475,7 +353,7 @@ static enum status lock_one(struct txn *t, const struct func_lock *lock, uint32_
     enum status st;
     bool is_refused;
 
-    put_lock(&key, POINTS, lock);
+    advisory_put_lock(&key, POINTS, lock);
     if (database != 0)
         key_put_int(&key, database, KEY_ASC);
     txn_set_lock_timeout(t, how->never ? TRY_NS : how->lock_timeout_ns);
@@ -540,11 +418,11 @@ static enum status look(struct advisory *a, const struct func_lock *lock,
     if (others.held || !write) {
         TRY(txn_answer(t, err));
     } else {
-        TRY(lease_get(t, me->lease, TXN_LOCK_SHARED, &lease, err));
+        TRY(advisory_lease_get(t, me->lease, TXN_LOCK_SHARED, &lease, err));
         if (lease.closed)
             st = ST_NOTFOUND;
         TRY(st);
-        holder_row(lock, me, &key, &value);
+        advisory_put_holder(lock, me, &key, &value);
         if (me->database != 0 && databases_are_apart(a)) {
             buf_put_u32(&value, me->database);
             buf_put_u32(&value, me->session);
@@ -659,7 +537,7 @@ static enum status remove_holder(struct txn *t, void *arg, struct err *err)
     struct buf key = {0}, value = {0};
     enum status st;
 
-    holder_row(&l->lock, &l->me, &key, &value);
+    advisory_put_holder(&l->lock, &l->me, &key, &value);
     st = txn_delete(t, buf_bytes(&key), err);
     buf_fini(&key);
     buf_fini(&value);
@@ -722,22 +600,11 @@ int64_t advisory_round(struct advisory *a)
 
 /* Showing them */
 
-/* Reads what put_lock() has written. Returns false for any other key, and for a slot's lock. */
-static bool get_lock(struct rd *key, unsigned index, struct func_lock *out)
-{
-    if (key_get_id(key) != CATALOG_DATABASE || key_get_id(key) != CATALOG_TABLE_ADVISORY ||
-        key_get_id(key) != index || key_get_null(key, KEY_ASC))
-        return false;
-    *out = (struct func_lock){.pair = key_get_bool(key, KEY_ASC)};
-    out->key = key_get_int(key, KEY_ASC);
-    return !key->bad;
-}
-
 bool advisory_of_point(struct bytes key, struct advisory_shown *out)
 {
     struct rd r = rd_of(key);
 
-    if (!get_lock(&r, POINTS, &out->lock))
+    if (!advisory_get_lock(&r, POINTS, &out->lock))
         return false;
     out->database = rd_left(&r) > 0 ? (uint32_t)key_get_int(&r, KEY_ASC) : CATALOG_THE_DATABASE;
     return !r.bad;
@@ -756,8 +623,8 @@ enum status advisory_each_held(struct txn_space *space, const struct txn_patienc
     struct bytes k, v;
     enum status st;
 
-    put_table(&start, HOLDERS);
-    put_table(&end, LEASES);
+    advisory_put_table(&start, HOLDERS);
+    advisory_put_table(&end, LEASES);
     opts.start = buf_bytes(&start);
     opts.end = buf_bytes(&end);
     TRY(txn_begin(space, &now, &t, err));
@@ -768,12 +635,13 @@ enum status advisory_each_held(struct txn_space *space, const struct txn_patienc
         struct lease_row lease;
         struct holder_row h;
 
-        TRY(read_holder(v, &h, err));
-        st = lease_get(t, h.lease, TXN_LOCK_NONE, &lease, err);
+        TRY(advisory_read_holder(v, &h, err));
+        st = advisory_lease_get(t, h.lease, TXN_LOCK_NONE, &lease, err);
         if (st == ST_NOTFOUND)
             continue;
         TRY(st);
-        if (lease.closed || lease.until < txn_now(space) || !get_lock(&key, HOLDERS, &held.lock))
+        if (lease.closed || lease.until < txn_now(space) ||
+            !advisory_get_lock(&key, HOLDERS, &held.lock))
             continue;
         held.lock.shared = h.shared;
         held.database = h.database;
