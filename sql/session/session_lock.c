@@ -276,10 +276,9 @@ static void let_go(struct session *s, struct held_lock *h, const struct txn_pati
         advisory_leave(s->db->advisory, &s->locks->me);
 }
 
-/* Releases the lock n times. Once a lock from before the statement is gone, a retry would do the
- * statement's work without it, so there must be none. */
-static void release_times(struct session *s, struct held_lock *h, size_t n,
-                          const struct txn_patience *how)
+/* Once a lock from before the statement is gone, a retry would do the statement's work without it,
+ * so there must be none. */
+static void count_down(struct session *s, struct held_lock *h, size_t n)
 {
     if (n > h->n_tentative) {
         s->routines.may_retry = false;
@@ -289,21 +288,46 @@ static void release_times(struct session *s, struct held_lock *h, size_t n,
         h->n_tentative -= n;
     }
     h->n -= n;
+}
+
+static void release_once(struct session *s, struct held_lock *h, const struct txn_patience *how)
+{
+    count_down(s, h, 1);
     if (h->n == 0)
         let_go(s, h, how);
 }
 
-static void let_released_go(struct session *s)
+/* Like let_go() for every lock with a count of 0, in few transactions. */
+static void let_released_go(struct session *s, const struct txn_patience *how)
 {
-    struct txn_patience how = session_patience(s);
+    struct session_locks *l = s->locks;
+    struct {
+        ARRAY_OF(struct func_lock)
+    } gone = {0};
+    size_t n_kept = 0;
 
-    for (size_t i = s->locks->n; i-- > 0;)
-        if (s->locks->items[i].n == 0)
-            let_go(s, &s->locks->items[i], &how);
+    for (size_t i = 0; i < l->n; i++)
+        if (l->items[i].n == 0 && !covers_txn(l, &l->items[i].lock))
+            *ARRAY_PUSH(&gone) = l->items[i].lock;
+    if (gone.n == 0)
+        return;
+    for (size_t i = 0, k = 0; i < l->n; i++) {
+        if (k < gone.n && l->items[i].n == 0 && is_lock(&l->items[i].lock, &gone.items[k]))
+            k++;
+        else
+            l->items[n_kept++] = l->items[i];
+    }
+    l->n = n_kept;
+    advisory_let_many_go(s->db->advisory, gone.items, gone.n, &l->me, how);
+    if (l->n == l->n_for_txn)
+        advisory_leave(s->db->advisory, &l->me);
+    ARRAY_FINI(&gone);
 }
 
 void session_settle_locks(struct session *s, bool undo)
 {
+    struct txn_patience how;
+
     if (!s->routines.has_locked)
         return;
     s->routines.has_locked = false;
@@ -314,7 +338,8 @@ void session_settle_locks(struct session *s, bool undo)
             h->n -= h->n_tentative;
         h->n_tentative = 0;
     }
-    let_released_go(s);
+    how = session_patience(s);
+    let_released_go(s, &how);
 }
 
 /* A restricted operation can release only what it has taken. */
@@ -342,7 +367,7 @@ static enum status release(void *arg, const struct func_lock *lock, bool *out_he
         session_notice(s, SQLSTATE_WARNING, "WARNING", "you don't own a lock of type %s",
                        lock->shared ? "ShareLock" : "ExclusiveLock");
     else
-        release_times(s, h, 1, &how);
+        release_once(s, h, &how);
     return ST_OK;
 }
 
@@ -350,8 +375,9 @@ static void let_all_go(struct session *s, const struct txn_patience *how)
 {
     for (size_t i = s->locks->n; i-- > 0;) {
         if (!s->locks->items[i].for_txn)
-            release_times(s, &s->locks->items[i], s->locks->items[i].n, how);
+            count_down(s, &s->locks->items[i], s->locks->items[i].n);
     }
+    let_released_go(s, how);
 }
 
 void session_unlock_restricted(struct session *s)
@@ -363,7 +389,7 @@ void session_unlock_restricted(struct session *s)
         struct held_lock *h = find(s->locks, &r->locks.items[--r->locks.n], false);
 
         if (h != NULL && h->n > 0)
-            release_times(s, h, 1, &how);
+            release_once(s, h, &how);
     }
 }
 
@@ -405,6 +431,7 @@ void session_end_txn_locks(struct session *s)
     struct session_locks *l = s->locks;
 
     if (l->n_for_txn > 0) {
+        struct txn_patience how = session_patience(s);
         size_t n = 0;
 
         for (size_t i = 0; i < l->n; i++)
@@ -412,7 +439,7 @@ void session_end_txn_locks(struct session *s)
                 l->items[n++] = l->items[i];
         l->n = n;
         l->n_for_txn = 0;
-        let_released_go(s);
+        let_released_go(s, &how);
     }
     if (l->shown.locking.start != 0) {
         l->shown.locking = (struct txn_id){0};

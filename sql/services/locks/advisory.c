@@ -23,6 +23,7 @@
 
 enum {
     TRIES = 50,
+    RELEASES_PER_TXN = 500,
     TRY_NS = NS_PER_MS, /* who does not want to wait waits so long for others' transactions */
     RELEASE_S = 2,      /* and so long for the locks of those that have ended */
     NAP_MIN_NS = 2 * NS_PER_MS,
@@ -531,30 +532,49 @@ out:
     return st;
 }
 
-static enum status remove_holder(struct txn *t, void *arg, struct err *err)
-{
-    const struct letting_go *l = arg;
-    struct buf key = {0}, value = {0};
-    enum status st;
+struct holders {
+    const struct func_lock *locks;
+    size_t n;
+    const struct advisory_holder *me;
+};
 
-    advisory_put_holder(&l->lock, &l->me, &key, &value);
-    st = txn_delete(t, buf_bytes(&key), err);
-    buf_fini(&key);
-    buf_fini(&value);
+static enum status remove_holders(struct txn *t, void *arg, struct err *err)
+{
+    const struct holders *h = arg;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < h->n; i++) {
+        struct buf key = {0}, value = {0};
+
+        advisory_put_holder(&h->locks[i], h->me, &key, &value);
+        st = txn_delete(t, buf_bytes(&key), err);
+        buf_fini(&key);
+        buf_fini(&value);
+    }
     return st;
+}
+
+void advisory_let_many_go(struct advisory *a, const struct func_lock *locks, size_t n,
+                          const struct advisory_holder *me, const struct txn_patience *how)
+{
+    for (size_t at = 0; at < n; at += RELEASES_PER_TXN) {
+        struct holders some = {locks + at, n - at < RELEASES_PER_TXN ? n - at : RELEASES_PER_TXN,
+                               me};
+
+        if (change(a, how, remove_holders, &some, NULL, NULL) == ST_OK)
+            continue;
+        pthread_mutex_lock(&a->mu);
+        a->owed = array_reserve(a->owed, &a->cap_owed, a->n_owed + some.n, sizeof *a->owed);
+        for (size_t i = 0; i < some.n; i++)
+            a->owed[a->n_owed++] = (struct letting_go){some.locks[i], *me};
+        pthread_mutex_unlock(&a->mu);
+    }
 }
 
 void advisory_let_go(struct advisory *a, const struct func_lock *lock,
                      const struct advisory_holder *me, const struct txn_patience *how)
 {
-    struct letting_go l = {*lock, *me};
-
-    if (change(a, how, remove_holder, &l, NULL, NULL) == ST_OK)
-        return;
-    pthread_mutex_lock(&a->mu);
-    a->owed = array_reserve(a->owed, &a->cap_owed, a->n_owed + 1, sizeof *a->owed);
-    a->owed[a->n_owed++] = l;
-    pthread_mutex_unlock(&a->mu);
+    advisory_let_many_go(a, lock, 1, me, how);
 }
 
 void advisory_leave(struct advisory *a, struct advisory_holder *me)

@@ -75,6 +75,8 @@ enum status advisory_hold(struct advisory *a, const struct func_lock *lock,
 /* Where that cannot be done now, the node's rounds do it later. */
 void advisory_let_go(struct advisory *a, const struct func_lock *lock,
                      const struct advisory_holder *me, const struct txn_patience *how);
+void advisory_let_many_go(struct advisory *a, const struct func_lock *locks, size_t n,
+                          const struct advisory_holder *me, const struct txn_patience *how);
 /* The session holds no lock any more: nothing is renewed for it. */
 void advisory_leave(struct advisory *a, struct advisory_holder *me);
 /* What the holder commits must have a timestamp below *out_until. 55000: the lease was not renewed in time, and its locks are
