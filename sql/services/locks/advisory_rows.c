@@ -112,8 +112,13 @@ enum status advisory_lease_put(struct txn *t, struct txn_id id, const struct lea
 
 bool advisory_get_lock(struct rd *key, unsigned index, struct func_lock *out)
 {
-    if (key_get_id(key) != CATALOG_DATABASE || key_get_id(key) != CATALOG_TABLE_ADVISORY ||
-        key_get_id(key) != index || key_get_null(key, KEY_ASC))
+    const unsigned ids[] = {CATALOG_DATABASE, CATALOG_TABLE_ADVISORY, index};
+
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        if (key_get_id(key) != ids[i])
+            return false;
+    }
+    if (key_get_null(key, KEY_ASC))
         return false;
     *out = (struct func_lock){.pair = key_get_bool(key, KEY_ASC)};
     out->key = key_get_int(key, KEY_ASC);
