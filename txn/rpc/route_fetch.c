@@ -17,7 +17,7 @@
 enum { POLL_US = 500, PAUSE_MS = 1000, TRIES_MAX = 2, RECHECK_MS = 150 };
 
 struct route_fetch {
-    struct metric *m_fetches;
+    struct metric *m_fetches, *m_rechecks;
     _Atomic bool busy; /* a request is in flight; its sender owns the fields without _Atomic */
     _Atomic int64_t paused_until_mono; /* the map had no route, or no node has answered */
     _Atomic bool failed;               /* a node was asked and has not answered */
@@ -40,6 +40,8 @@ struct route_fetch *route_fetch_new(struct metrics *metrics)
     pthread_mutex_init(&f->mu, NULL);
     f->m_fetches = metrics_counter(metrics, "meridian_txn_route_fetches_total",
                                    "Requests sent to another node for a part of the tablet map.");
+    f->m_rechecks = metrics_counter(metrics, "meridian_txn_route_rechecks_total",
+                                    "Fetches of the tablet map because a leader was silent.");
     return f;
 }
 
@@ -253,6 +255,8 @@ static bool send_request(struct txn_space *s, node_id node, struct key_span keys
     buf_put_varint(&request, n);
     key_span_put(&request, keys);
     metric_add(f->m_fetches, 1);
+    if (silent != 0)
+        metric_add(f->m_rechecks, 1);
     space_call(s, node, RPC_CONSENSUS, WIRE_CALL, buf_bytes(&request),
                space_mono(s) + space_word_ns(s, node), (struct rpc_done){on_reply, s});
     buf_fini(&request);
