@@ -16,7 +16,10 @@
 #include "sql/parse/collation.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
+#include "sql/types/text_size.h"
 #include "sql/types/type_name.h"
+
+enum { STORED_NAMES_BYTES_MAX = 32 * 1024 * 1024 }; /* as text_size_bound() counts them */
 
 struct bx *bx_new(struct binder *b, enum bx_kind kind, enum sql_type type, int pos)
 {
@@ -218,6 +221,24 @@ static bool lacks_array_nulls(const struct func_env *env)
     return env != NULL && env->style != NULL && env->style->no_array_nulls;
 }
 
+/* Names can grow after they are stored, and every dump and backup prints them. A restore runs as a
+ * superuser, so it takes what an earlier release has stored. */
+static enum status check_printable(struct binder *b, const struct expr *at, const struct datum *v,
+                                   struct err *err)
+{
+    const struct func_env *env = b->opts->env;
+
+    if (b->opts->as_written || env == NULL || env->user == NULL || env->user->superuser ||
+        (at->kind == EXPR_CONST && at->konst.stored))
+        return ST_OK;
+    binder_shared(b)->name_bytes += text_size_bound(v, b->mem);
+    if (binder_shared(b)->name_bytes <= STORED_NAMES_BYTES_MAX)
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                  "the definition has too many enum labels or object names in its constants");
+    return err_hint(err, "Keep the values in a table.");
+}
+
 /* For opts->uses. */
 static enum status note_literal(struct binder *b, const struct expr *at, const struct datum *v,
                                 struct err *err)
@@ -226,6 +247,9 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
         bind_note_named(b, pg_id(v->i));
     if (b->opts->uses == NULL || at == NULL || v->null)
         return ST_OK;
+    if ((bind_literal_names(v->type) || type_has_labels(v->type)) &&
+        check_printable(b, at, v, err) != ST_OK)
+        return ST_REJECT;
     if (bind_literal_names(v->type))
         return note_names(b, at, v, err);
     if (type_is_record(v->type))

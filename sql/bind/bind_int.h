@@ -146,11 +146,12 @@ struct bind_shared {
     enum func_volatility calls;      /* bound.calls of the statement that is being bound */
     struct sequence_call *sequences; /* its calls of nextval(): see bind_row_order.c */
     unsigned stage;
-    uint32_t watched; /* an enum: see bind_column_reaches() */
-    size_t n_labels;  /* literals of it that have been read */
-    uint64_t called;  /* sums up the calls in the body that is being bound */
-    uint64_t named;   /* sums up the types and collations that have been named */
-    bool lists_named; /* see bind_column_names() */
+    uint32_t watched;    /* an enum: see bind_column_reaches() */
+    size_t n_labels;     /* literals of it that have been read */
+    uint64_t called;     /* sums up the calls in the body that is being bound */
+    uint64_t named;      /* sums up the types and collations that have been named */
+    uint64_t name_bytes; /* the most text that the labels and names in its literals can have */
+    bool lists_named;    /* see bind_column_names() */
     const struct bind_named *named_objects;
     const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
