@@ -177,6 +177,15 @@ static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type
     return e;
 }
 
+/* Unlike cast(), it names the type as it is printed, so it also serves citext_qualify(). */
+static struct expr *as_citext(struct citext_notes *q, struct expr *arg, bool is_array)
+{
+    return node(
+        q, (struct expr){
+               .kind = EXPR_CAST,
+               .cast = {arg, {.schema = q->schema, .name = "citext", .array_dims = is_array}}});
+}
+
 static enum sql_type type_of(const struct citext_notes *q, const struct expr *e)
 {
     const struct note *n = note_of(q, e);
@@ -298,6 +307,26 @@ static struct expr *comparison(struct citext_notes *q, struct expr *left, const 
     return ARENA_COPY(q->mem, &e, 1, 0);
 }
 
+/* IN evaluates its operand once. Returns false if that is harmless to repeat, or if an item is
+ * compared as text. */
+static bool in_as_array(struct citext_notes *q, struct expr *e)
+{
+    struct expr *arg = e->in.arg, *array;
+    struct expr_list items = e->in.list;
+
+    if (arg->kind == EXPR_ROW || arg->kind == EXPR_COLUMN || arg->kind == EXPR_CONST)
+        return false;
+    for (size_t i = 0; i < items.n; i++) {
+        if (type_of(q, items.items[i]) == TYPE_TEXT)
+            return false;
+    }
+    array = node(q, (struct expr){.kind = EXPR_ARRAY, .list = items});
+    *e = (struct expr){.kind = EXPR_ANY_ARRAY,
+                       .any_array = {arg, spelled(q, e->in.negated ? "<>" : "="), e->in.negated,
+                                     as_citext(q, array, true)}};
+    return true;
+}
+
 static void qualify_in(struct citext_notes *q, struct expr *e)
 {
     struct expr_list all = {ARENA_COPY(q->mem, e->in.list.items, e->in.list.n, 0), e->in.list.n};
@@ -310,7 +339,7 @@ static void qualify_in(struct citext_notes *q, struct expr *e)
         if (e->in.arg->kind == EXPR_ROW || type == TYPE_TEXT)
             all.items[i] = comparison(q, e->in.arg, sign, all.items[i], &found);
         else if (type == TYPE_UNKNOWN && type_of(q, e->in.arg) == TYPE_UNKNOWN)
-            all.items[i] = operation(q, e->in.arg, sign, cast(q, all.items[i], TYPE_CITEXT));
+            all.items[i] = operation(q, e->in.arg, sign, as_citext(q, all.items[i], false));
         else
             all.items[i] = operation(q, e->in.arg, sign, all.items[i]);
     }
@@ -372,7 +401,7 @@ static void qualify_operator(struct citext_notes *q, struct expr *e)
     else if (e->kind == EXPR_LIKE)
         *e = *operation(q, e->like.arg, likes[e->like.like == LIKE_ILIKE][e->like.negated],
                         e->like.pattern);
-    else
+    else if (!q->for_dump || !in_as_array(q, e))
         qualify_in(q, e);
 }
 

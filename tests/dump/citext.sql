@@ -14,6 +14,8 @@ CREATE FUNCTION ends(x citext, y citext) RETURNS text
 CREATE FUNCTION alike(x citext) RETURNS bool RETURN x SIMILAR TO 'AD%' AND 'ADA' IN (x, 'y') AND
     x NOT SIMILAR TO 'AD!%' ESCAPE '!' AND
     (SELECT v FROM (VALUES (x), ('Zoe'), ('bo')) AS t (v) ORDER BY v USING > LIMIT 1) = 'Zoe';
+CREATE SEQUENCE s;
+CREATE FUNCTION once() RETURNS bool RETURN ('N' || nextval('s'))::citext IN ('n2', 'n1', 'n0');
 CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''changed''; END';
 CREATE TRIGGER fixed BEFORE UPDATE ON b FOR EACH ROW WHEN (old.name IS DISTINCT FROM new.name)
     EXECUTE FUNCTION refuse();
@@ -39,11 +41,13 @@ CREATE VIEW using_alias AS SELECT u.name, k, a.gone FROM a JOIN b USING (k, name
 CREATE VIEW nested AS SELECT rank() OVER (), name
     FROM (a FULL JOIN b USING (name) AS u) AS j (name, ka)
     JOIN (b AS c CROSS JOIN (SELECT 1 AS one) AS d) AS e USING (name);
+CREATE VIEW lowered AS SELECT rank() OVER (),
+    (name || '')::citext NOT IN ('ADA', 'x') OR 'ADA' NOT IN (name, 'x') AS n FROM a;
 CREATE VIEW answers AS SELECT "nullif" IS NULL AS n, d, c, mixed, r, f.l AND w.l AS l,
     f.s AND w.s AS s, r1, r2, r3, r4, r5, r6, same('a', 'A'), (SELECT gone FROM a) AS gone,
     (SELECT count(*) = 1 FROM joined) AS joined, (SELECT count(*) = 1 FROM merged) AS merged,
     (SELECT whole ->> 'id' = '1' AND bare::text = 'Ada' FROM aliased) AS aliased,
     (SELECT count(*) = 1 FROM using_alias) AS using_alias,
     (SELECT count(*) = 1 FROM nested) AS nested, ends('a', 'B') = 'aB' AS ends,
-    alike('Ada'), (TABLE listed) AS listed
+    alike('Ada'), once(), (SELECT NOT n FROM lowered) AS lowered, (TABLE listed) AS listed
     FROM forms f, written w;
