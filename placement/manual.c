@@ -234,7 +234,7 @@ static void say_job(void *arg, const struct job *job)
 static void say_votes(struct driver *d, const struct manual_patience *how)
 {
     struct group_ask a;
-    char text[128];
+    char text[160];
     size_t n;
 
     members_look(store_group(d->o.store, TXN_CATALOG_GROUP), &a);

@@ -36,7 +36,7 @@ static int open_in(const char *dir, const char *name, int flags)
     char path[PATH_LEN];
     int fd;
 
-    snprintf(path, sizeof path, "%s/%s", dir, name);
+    must(snprintf(path, sizeof path, "%s/%s", dir, name) < PATH_LEN, name);
     fd = open(path, flags, 0600);
     must(fd >= 0, path);
     return fd;

@@ -89,7 +89,7 @@ static void end(struct bench *b, const char *what)
 static void put(struct wbuf *w, uint64_t i, uint64_t n, bool ordered)
 {
     uint64_t k = ordered ? i : i * 7919 % n; /* which has no factor in common with a power of ten */
-    char key[KEY + 1], value[VALUE] = "a row";
+    char key[KEY + 2], value[VALUE] = "a row";
     struct err err;
 
     (void)snprintf(key, sizeof key, "t%019llu", (unsigned long long)k);

@@ -151,9 +151,10 @@ static bool put_container(struct buf *out, unsigned type, struct rd whole, int d
     buf_put_u8(out, is_object ? '{' : '[');
     /* Entries can share data, so only the length of the output bounds the work. */
     for (uint64_t i = 0; i < n && out->len <= ROW_BYTES_MAX; i++) {
-        unsigned item = rd_u8(&values);
-        struct rd entry = values;
-        uint64_t offset = rd_little_endian(&values, width);
+        struct rd entry = from_offset(values, 1);
+        uint64_t type_and_offset = rd_little_endian(&values, 1 + width);
+        uint64_t offset = type_and_offset >> 8;
+        unsigned item = type_and_offset & 0xff;
         bool is_inline = item >= LITERAL && item <= (width == 4 ? UINT32 : UINT16);
 
         buf_put_str(out, i > 0 ? ", " : "");
