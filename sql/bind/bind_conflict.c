@@ -18,7 +18,7 @@ static bool is_arbiter(const struct inference *f, const struct index *ix, struct
 {
     if (!index_is_unique(ix) || ix->state != INDEX_PUBLIC || f->unknown)
         return false;
-    for (uint16_t c = 0; c < f->row->n_columns; c++) {
+    for (uint16_t c = 0; c < (uint16_t)f->row->n_columns; c++) {
         if (f->named[c] != index_has_part(ix, c))
             return false;
     }
@@ -190,7 +190,7 @@ enum status bind_conflict(struct binder *b, struct block *k, const struct on_con
         TRY(bind_condition(b, k, c->where, "WHERE", &d->conflict_where, err));
         bx_walk(d->conflict_where, note_excluded, d);
     }
-    for (uint16_t i = 0; i < d->table->n_columns; i++) {
+    for (size_t i = 0; i < d->table->n_columns; i++) {
         if (d->conflict_values[i] != NULL)
             bx_walk(d->conflict_values[i], note_excluded, d);
     }

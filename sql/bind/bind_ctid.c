@@ -152,7 +152,7 @@ static enum status bind_checksum(struct binder *b, struct block *k, struct block
     struct bx *value;
     enum status st = ST_OK;
 
-    for (uint16_t c = 0; c < r->table->n_columns; c++) {
+    for (uint16_t c = 0; c < (uint16_t)r->table->n_columns; c++) {
         size_t at = find_column(home, r, c);
 
         if (r->table->columns[c].hidden)

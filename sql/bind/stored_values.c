@@ -145,7 +145,7 @@ static bool column_follows_text_rules(const struct bind_options *opts, const str
 
 bool table_follows_text_rules(const struct bind_options *opts, const struct table *t)
 {
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
         if (column_follows_text_rules(opts, t, i))
             return true;
     }
@@ -154,7 +154,7 @@ bool table_follows_text_rules(const struct bind_options *opts, const struct tabl
             return true;
     }
     while ((t = partition_parent(opts->catalog, t)) != NULL) {
-        for (uint16_t i = 0; i < t->n_columns; i++) {
+        for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
             if (partition_key_has(t, t->columns[i].id) && column_follows_text_rules(opts, t, i))
                 return true;
         }

@@ -52,7 +52,7 @@ static enum status check_rows(struct change *c, struct txn *txn, enum txn_lock l
     enum status st;
 
     arena_init(&row_mem, 0);
-    for (uint16_t i = 0; i < t->n_columns; i++)
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++)
         want[i] = row_index_covers(t, ix, i);
     row_put_range(&start, &end, t, &t->indexes[0]);
     row_leave_out_others(&range, t, &t->indexes[0]);

@@ -98,7 +98,7 @@ static struct index_settings read_records(const struct catalog *c, const struct 
     struct index_settings all = {0};
 
     add_record(&all, first, mem);
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
         if (t->columns[i].computed_sql != NULL)
             add_record(&all, record_of(c, t, i, mem), mem);
     }
@@ -218,7 +218,7 @@ enum status index_settings_record(struct change *c, const struct table *t, const
         return ST_OK;
     }
     *out_record = session_record(c, t, ix);
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
         if (is_computed_for(t, ix, i))
             TRY(put_record(c, t, i, *out_record, err));
     }
@@ -271,7 +271,7 @@ enum status index_settings_follow(struct change *c, const struct table *was, con
         if (k->computed_sql != NULL && !has_column(t, k->id))
             TRY(ddl_put_text(c, OBJECT_COMMENT, t->id, record_name(k, c->mem), NULL, err));
     }
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
         if (t->columns[i].computed_sql != NULL && !has_column(was, t->columns[i].id))
             TRY(record_new_column(c, was, t, i, err));
     }
@@ -286,7 +286,7 @@ const char *index_settings_of(const struct catalog *c, const struct table *t,
 {
     const char *record = "";
 
-    for (uint16_t i = 0; i < t->n_columns; i++) {
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++) {
         const char *own = is_computed_for(t, ix, i) ? record_of(c, t, i, mem) : "";
 
         if (strstr(record, own) == NULL)

@@ -113,7 +113,9 @@ static bool frame_is_near(const struct bx_window *w, const struct bx_frame *f, s
 
 static bool call_is_near(const struct bx_window *w, const struct bx_over *c, size_t *io)
 {
-    switch (c->func != NULL ? c->func->window : WINDOW_NONE) {
+    const enum func_window window = c->func != nullptr ? c->func->window : WINDOW_NONE;
+
+    switch (window) {
     case WINDOW_ROW_NUMBER:
         return true;
     case WINDOW_RANK:

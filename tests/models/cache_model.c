@@ -231,7 +231,7 @@ static void on_lease(struct msg *m)
     case 1:
         good = !knows || !k->pending || mut == no_pending_check;
         break;
-    case 2:
+    default:
         good = !knows || max(k->applied, mut == staged_not_looked_at ? 0 : k->staged) <= m->t ||
                mut == no_version_check;
         break;

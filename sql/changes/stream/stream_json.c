@@ -66,7 +66,7 @@ static enum status encode_row(const struct encoder *x, struct bytes value, struc
     struct arena_mark before_texts;
     enum status st;
 
-    for (uint16_t i = 0; i < t->n_columns; i++)
+    for (uint16_t i = 0; i < (uint16_t)t->n_columns; i++)
         want[i] = !t->columns[i].hidden || table_column_in_pk(t, i);
     TRY(row_decode(t, &t->indexes[0], x->event->key, value, want, row, x->mem, err));
     if (io_key->null)

@@ -17,7 +17,7 @@ static int count_failures(FILE *log)
     char line[2 * LOG_FIELDS_MAX];
     int n = 0;
 
-    rewind(log);
+    assert_int_equal(fseek(log, 0, SEEK_SET), 0);
     while (fgets(line, sizeof line, log) != NULL)
         n += strstr(line, "dump.protection_failed") != NULL && strstr(line, " warn ") != NULL;
     return n;
