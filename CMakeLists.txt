@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.21)
+cmake_minimum_required(VERSION 4.4)
 
 # The release is defined once, in the driver's public header, which must stand alone.
 set(release_header ${CMAKE_CURRENT_SOURCE_DIR}/tools/client/meridian.h)
@@ -7,7 +7,13 @@ file(STRINGS ${release_header} release REGEX "^#define MRD_VERSION ")
 string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" release "${release}")
 project(meridian VERSION ${release} LANGUAGES C)
 
-set(CMAKE_C_STANDARD 11)
+if(CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Meridian needs GCC 16 or later, but ${CMAKE_C_COMPILER} is "
+    "${CMAKE_C_COMPILER_VERSION}. Set CC, and remove the build directory.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

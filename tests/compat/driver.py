@@ -86,8 +86,8 @@ def compile_for(release, work):
     must(COMPILER, "-shared", "-fPIC", "-Wl,-soname,libmeridian.so.0", *versions,
          work / "stand_in.c", "-o", work / "libmeridian.so")
     for source in (work / "example.c", HERE / "error_bounds.c"):
-        must(COMPILER, "-fstack-protector-all", "-I", work, source, "-L", work, "-lmeridian", "-o",
-             work / source.stem)
+        must(COMPILER, "-std=gnu11", "-fstack-protector-all", "-I", work, source, "-L", work,
+             "-lmeridian", "-o", work / source.stem)
 
 
 def check_programs(release, library, node):

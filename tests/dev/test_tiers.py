@@ -13,7 +13,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 FILES = {
     ".gitignore": "/build/\n",
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.21)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 foreach(name unit sim long timed quiet)

@@ -30,6 +30,12 @@ proc harness::sqlstate {body} {
     return ok
 }
 
+# Returns whether Node.js 26 or later is on the PATH.
+proc harness::has_nodejs {} {
+    return [expr {![catch {exec node -p process.versions.node} version] &&
+                  [package vsatisfies $version 26-]}]
+}
+
 # Runs a command; returns its exit code and what it printed, both streams, without trailing line ends.
 proc harness::command {args} {
     set code 0
