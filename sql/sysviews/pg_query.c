@@ -580,9 +580,31 @@ static bool print_view(const struct pg_text_source *from, const char *sql, const
     return !p.failed;
 }
 
+/* Each pass over a view takes about as much memory as creating it did, so only its text is kept. */
+static const char *shown_query(const struct pg_text_source *from, const struct view_def *v)
+{
+    const struct arena_mark mark = arena_mark(from->mem);
+    struct buf text = {0};
+
+    buf_put_str(&text, kept_query_show(from->catalog, from->env, v, from->mem));
+    arena_cut(from->mem, &mark);
+    return buf_finish(&text, from->mem);
+}
+
+/* `named` is `v`, or a copy without the names of its columns. */
+static bool try_print(const struct pg_text_source *from, const struct view_def *named,
+                      const struct view_def *v, struct buf *out)
+{
+    const struct arena_mark mark = arena_mark(from->mem);
+    const bool is_printed = print_view(from, shown_query(from, named), v, out);
+
+    arena_cut(from->mem, &mark);
+    return is_printed;
+}
+
 static const char *view_as_written(const struct pg_text_source *from, const struct view_def *v)
 {
-    const char *sql = kept_query_show(from->catalog, from->env, v, from->mem);
+    const char *sql = shown_query(from, v);
     struct stmt_list list;
 
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK ||
@@ -595,16 +617,14 @@ const char *pg_view_text(const struct pg_text_source *from, const struct view_de
 {
     struct view_def unnamed = *v;
     struct buf out = {0};
-    const char *text = NULL, *sql;
+    const char *text = NULL;
     bool is_printed;
 
     unnamed.n_columns = 0; /* their names are put where they belong */
-    sql = kept_query_show(from->catalog, from->env, &unnamed, from->mem);
-    is_printed = print_view(from, sql, v, &out);
-    if (!is_printed && strstr(sql, "VALUES") != NULL) { /* it needs a query around it for them */
+    is_printed = try_print(from, &unnamed, v, &out);
+    if (!is_printed && strstr(v->sql, "VALUES") != NULL) { /* it needs a query around it for them */
         buf_reset(&out);
-        sql = kept_query_show(from->catalog, from->env, v, from->mem);
-        is_printed = print_view(from, sql, v, &out);
+        is_printed = try_print(from, v, v, &out);
     }
     if (is_printed)
         text = names_show_types(
