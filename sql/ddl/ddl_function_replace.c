@@ -95,6 +95,20 @@ enum status ddl_check_replacement(const struct change *c, const struct object *o
                                               : ddl_check_not_stored(c, old, REACH_BY_ID, err);
 }
 
+/* Does the VARIADIC parameter take the arguments from `first` on, or the last one as its array? */
+static bool takes_rest(const struct func *of_extension, size_t first, const struct function_arg *a)
+{
+    const size_t n = (size_t)of_extension->n_args;
+
+    if (a->type.domain != 0 || !type_is_array(a->type.type))
+        return false;
+    if (first + 1 == n && a->type.type == of_extension->args[first])
+        return true;
+    while (first < n && type_item_of(a->type.type) == of_extension->args[first])
+        first++;
+    return first == n;
+}
+
 static bool takes_same_call(const struct func *of_extension, const struct function_def *f)
 {
     const struct function_arg *a;
@@ -103,6 +117,8 @@ static bool takes_same_call(const struct func *of_extension, const struct functi
     for (; (a = function_input(f, i)) != NULL; i++) {
         if (i == (size_t)of_extension->n_args)
             return a->default_sql != NULL;
+        if (a->mode == MODE_VARIADIC)
+            return takes_rest(of_extension, i, a);
         if (a->type.domain != 0 || a->type.type != of_extension->args[i])
             return false;
     }
