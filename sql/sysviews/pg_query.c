@@ -591,12 +591,12 @@ static const char *shown_query(const struct pg_text_source *from, const struct v
     return buf_finish(&text, from->mem);
 }
 
-/* `named` is `v`, or a copy without the names of its columns. */
-static bool try_print(const struct pg_text_source *from, const struct view_def *named,
+/* Prints `v` from the query of `shown`, which is `v` or a copy without its columns' names. */
+static bool try_print(const struct pg_text_source *from, const struct view_def *shown,
                       const struct view_def *v, struct buf *out)
 {
     const struct arena_mark mark = arena_mark(from->mem);
-    const bool is_printed = print_view(from, shown_query(from, named), v, out);
+    const bool is_printed = print_view(from, shown_query(from, shown), v, out);
 
     arena_cut(from->mem, &mark);
     return is_printed;

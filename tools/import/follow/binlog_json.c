@@ -152,6 +152,7 @@ static bool put_container(struct buf *out, unsigned type, struct rd whole, int d
     /* Entries can share data, so only the length of the output bounds the work. */
     for (uint64_t i = 0; i < n && out->len <= ROW_BYTES_MAX; i++) {
         struct rd entry = from_offset(values, 1);
+        /* GCC 16 warns of a null pointer if the type and the offset are read separately. */
         uint64_t type_and_offset = rd_little_endian(&values, 1 + width);
         uint64_t offset = type_and_offset >> 8;
         unsigned item = type_and_offset & 0xff;
