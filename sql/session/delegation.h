@@ -3,7 +3,7 @@
  *
  * At the gateway the batch's first statement is a probe, which ends before its first request would
  * leave. The frontend then sends the batch to a proxy, which is a copy of the session on that node.
- * docs/internals/delegation.md has the protocol and the invariants F19 to F24.
+ * docs/internals/delegation.md has the protocol and the invariants F19 to F26.
  *
  * Thread: the session's.
  */
@@ -51,7 +51,16 @@ void delegation_rewind(struct session *s, int64_t spent_ns);
 /* Takes over what a proxy's transactions have changed. `committed` is 0, or a later commit. */
 void delegation_accept(struct session *s, struct bytes state, tstamp committed);
 void delegation_learn(struct session *s, const struct delegation_report *report);
+/* Counts an error of the batch that no statement has raised. */
+void delegation_count_failure(struct session *s, int64_t waited_ns, const struct err *err);
+
+/* What the gateway has to know while its batch is away. */
 bool delegation_is_cancelled(const struct session *s);
+int64_t delegation_timeout_ns(const struct session *s); /* statement_timeout */
+/* Returns whether the probe was the first of several statements in its transaction. */
+bool delegation_has_several_statements(const struct session *s);
+/* Returns whether the session has got a quota that its proxy would not keep. */
+bool delegation_must_return(const struct session *s);
 
 /* Both nodes */
 

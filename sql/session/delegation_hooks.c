@@ -52,11 +52,7 @@ void delegation_close(struct session *s)
 {
     if (s->delegation == NULL)
         return;
-    if (delegation_is_proxy(s) && s->left_commit.txn != NULL) {
-        txn_free(s->left_commit.txn);
-        s->left_commit.txn = NULL;
-        free(s->stats.commit.text);
-    }
+    ASSERT(!delegation_is_proxy(s) || !session_leaves(s));
     if (thread_call_watch == &s->delegation->watch)
         thread_call_watch = NULL;
     buf_fini(&s->delegation->settings);
@@ -150,9 +146,12 @@ enum status delegation_check_utility(struct session *s, const struct stmt *stmt,
     return delegation_keep_here(s, err);
 }
 
-/* A value that the probe took would be lost, and two nodes would take turns at the sequence. */
-enum status delegation_before_nextval(struct session *s, struct err *err)
+/* A value that the probe took would be lost, and two nodes would take turns at the sequence. Cached
+ * values ascend within a session only if they all come from its own node's blocks. */
+enum status delegation_before_nextval(struct session *s, const struct object *seq, struct err *err)
 {
+    if (seq->sequence->cache > 1 && !seq->sequence->reversed && !MUTATED(proxy_takes_cached_values))
+        return delegation_keep_here(s, err);
     if (s->delegation->phase == PHASE_PROBING && !MUTATED(probe_takes_nextval))
         return delegation_end_probe(
             s, txn_locate_tablet(s->db->opts.space, s->delegation->hint.tablet), err);
@@ -184,7 +183,7 @@ bool delegation_defer_commit(struct session *s)
 {
     struct delegation *d = s->delegation;
 
-    if (!delegation_is_proxy(s) || s->txn == NULL || !txn_will_write(s->txn))
+    if (!delegation_is_proxy(s) || !txn_will_write(s->txn))
         return false;
     ASSERT(d->phase == PHASE_SERVING);
     ASSERT(s->left_commit.txn == NULL);
@@ -194,5 +193,6 @@ bool delegation_defer_commit(struct session *s)
     txn_on_schema(s->txn, NULL, NULL);
     txn_before_commit(s->txn, NULL);
     (void)session_stats_leave_commit(s, (struct txn_told){0}); /* this thread waits for it */
+    s->left_commit = session_take_left_commit(s);
     return true;
 }

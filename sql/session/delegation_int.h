@@ -40,6 +40,7 @@ struct delegation {
     struct delegation_hint hint;
     node_id target;
     uint64_t first_made; /* of the batch */
+    bool has_several_statements;
     int64_t spent_ns;
     struct admitted_node {
         node_id node;
@@ -74,7 +75,7 @@ static inline int64_t delegation_spent_ns(const struct session *s)
 
 /* delegation_hooks.c */
 void delegation_init(struct session *s);
-void delegation_close(struct session *s); /* rolls back a commit that a proxy has left */
+void delegation_close(struct session *s);
 /* Call it before anything that only the client's own session can do. A probe then runs on at the
  * gateway, and a proxy is stopped. */
 enum status delegation_keep_here(struct session *s, struct err *err) MRD_CHECKED;
@@ -89,9 +90,11 @@ enum status delegation_check_plan(struct session *s, const struct prepared *p,
                                   struct err *err) MRD_CHECKED;
 enum status delegation_check_utility(struct session *s, const struct stmt *stmt,
                                      struct err *err) MRD_CHECKED;
-enum status delegation_before_nextval(struct session *s, struct err *err) MRD_CHECKED;
+enum status delegation_before_nextval(struct session *s, const struct object *seq,
+                                      struct err *err) MRD_CHECKED;
 enum status delegation_before_commit(struct session *s, struct err *err) MRD_CHECKED;
-/* Returns true if the open transaction is to be left to session_settle(). */
+/* Returns true if it has made the open transaction the session's left commit, unproposed, so that
+ * the gateway can get the reply first (F20). */
 bool delegation_defer_commit(struct session *s);
 
 /* delegation_probe.c */

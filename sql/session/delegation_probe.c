@@ -45,6 +45,7 @@ void delegation_begin_probe(struct session *s, const struct stmt *stmt)
     d->hint = delegation_hint_get(d->offer.hints, d->key);
     d->phase = is_forced(s) || d->hint.score >= (d->offer.is_pipeline ? 0 : 1) ? PHASE_PROBING
                                                                                : PHASE_COUNTING;
+    d->has_several_statements = s->batch.several;
     d->n_unportable = n_unportable;
     d->tally = (struct call_tally){0};
     thread_call_watch = &d->watch;
@@ -64,7 +65,7 @@ void delegation_finish(struct session *s)
     if (d == NULL)
         return;
     ASSERT(d->phase != PHASE_FOUND);
-    if (d->phase == PHASE_COUNTING)
+    if (d->phase == PHASE_COUNTING && !*d->offer.is_seen) /* a proxy returns no long result */
         delegation_hint_ran_here(d->offer.hints, d->key, &d->tally);
     go_idle(d, 0);
 }
@@ -179,7 +180,27 @@ void delegation_learn(struct session *s, const struct delegation_report *report)
     delegation_hint_ran_there(s->delegation->offer.hints, s->delegation->key, report);
 }
 
+void delegation_count_failure(struct session *s, int64_t waited_ns, const struct err *err)
+{
+    session_objectives_refuse(s, waited_ns, err->st, err);
+}
+
 bool delegation_is_cancelled(const struct session *s)
 {
     return __atomic_load_n(&s->cancel, __ATOMIC_RELAXED);
+}
+
+int64_t delegation_timeout_ns(const struct session *s)
+{
+    return settings_timeout_ns(s->settings);
+}
+
+bool delegation_has_several_statements(const struct session *s)
+{
+    return s->delegation->has_several_statements;
+}
+
+bool delegation_must_return(const struct session *s)
+{
+    return tenancy_limits_cpu(&s->tenancy) && !MUTATED(proxy_outruns_new_quota);
 }

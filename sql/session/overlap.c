@@ -57,7 +57,8 @@ static void on_end(void *arg, bool committed)
     struct overlapping *c = arg;
     struct overlap *o = c->of;
 
-    c->told.fn(c->told.arg, committed);
+    if (c->told.fn != NULL)
+        c->told.fn(c->told.arg, committed);
     pthread_mutex_lock(&o->mu);
     ASSERT(o->n_in_flight > 0);
     o->n_in_flight -= committed;
@@ -146,12 +147,17 @@ static struct overlap *overlap_of(struct session *s)
     return s->overlap;
 }
 
-/* A function could move an open cursor, and a repetition would not move it back. A trace is only
- * whole if its statement waits for the commit. */
+/* A trace is only whole if its statement waits for the commit. */
+static bool is_traced(const struct session *s)
+{
+    return s->stats.trace.keep_from_ns <= 0;
+}
+
+/* A function could move an open cursor, and a repetition would not move it back. */
 static bool may_overlap(const struct session *s)
 {
     if (!session_may_leave_commit(s) || s->sink->overlap == NULL || s->catch_up.pending ||
-        s->batch.kept || s->has_committed_part || s->stats.trace.keep_from_ns <= 0)
+        s->batch.kept || s->has_committed_part || is_traced(s))
         return false;
     for (const struct portal *p = s->portals; p != NULL; p = p->next) {
         if (p->declared != NULL && !p->ended)
@@ -167,7 +173,7 @@ static void count_in_flight(struct overlap *o, int change)
     pthread_mutex_unlock(&o->mu);
 }
 
-static bool propose(struct session *s, struct txn_told told)
+static bool propose(struct session *s, struct txn *txn, struct txn_told told)
 {
     struct overlap *o = overlap_of(s);
     struct overlapping *c = xmalloc(sizeof *c);
@@ -175,16 +181,14 @@ static bool propose(struct session *s, struct txn_told told)
 
     *c = (struct overlapping){
         .of = o, .told = told, .commit_before = s->last_commit, .coverage = COVERS_NOTHING};
-    session_limit_waits(s);
     count_in_flight(o, 1);
-    if (!txn_commit_leave(s->txn, (struct txn_told){on_end, c})) {
+    if (!txn_commit_leave(txn, (struct txn_told){on_end, c})) {
         count_in_flight(o, -1);
         free(c);
         return false;
     }
-    c->position = txn_commit_position(s->txn);
+    c->position = txn_commit_position(txn);
     ASSERT(c->position.term != 0);
-    c->commit = session_take_left_commit(s);
     c->start_mono = s->stats.start_mono;
     s->last_commit = c->position.ts;
     currvals_copy(currvals, NULL, &c->currvals);
@@ -195,6 +199,26 @@ static bool propose(struct session *s, struct txn_told told)
     return true;
 }
 
+/* Proposes the commit behind those in flight, or else after them, unless `told` is NULL. The caller
+ * then puts the transaction into the last entry. */
+static enum status propose_in_order(struct session *s, struct txn *txn, const struct txn_told *told,
+                                    bool *out_has_left, struct err *err)
+{
+    enum status st;
+
+    *out_has_left = told != NULL && state_of(s) == IN_FLIGHT && propose(s, txn, *told);
+    if (*out_has_left)
+        return ST_OK;
+    st = overlap_await(s, err);
+    if (s->overlap != NULL) { /* the transaction may have begun in an earlier batch */
+        txn_stop_following(txn);
+        if (st != ST_OK)
+            txn_commit_abandon(txn);
+    }
+    *out_has_left = st == ST_OK && told != NULL && propose(s, txn, *told);
+    return st;
+}
+
 enum status overlap_commit(struct session *s, bool *out_has_left, struct err *err)
 {
     struct txn_told told;
@@ -202,17 +226,47 @@ enum status overlap_commit(struct session *s, bool *out_has_left, struct err *er
     enum status st;
 
     s->last &= !is_wanted;
-    *out_has_left = is_wanted && state_of(s) == IN_FLIGHT && propose(s, told);
+    if (is_wanted)
+        session_limit_waits(s);
+    st = propose_in_order(s, s->txn, is_wanted ? &told : NULL, out_has_left, err);
     if (*out_has_left)
-        return ST_OK;
-    st = overlap_await(s, err);
-    if (s->overlap != NULL) { /* the transaction may have begun in an earlier batch */
-        txn_stop_following(s->txn);
-        if (st != ST_OK)
-            txn_commit_abandon(s->txn);
-    }
-    *out_has_left = st == ST_OK && is_wanted && propose(s, told);
+        s->overlap->last->commit = session_take_left_commit(s);
     return st;
+}
+
+bool session_overlap_unproposed(struct session *s)
+{
+    struct session_stats *stats = &s->stats;
+    const struct txn_told nobody = {0};
+    bool has_left;
+
+    ASSERT(s->txn == NULL && s->left_commit.txn != NULL);
+    if (propose_in_order(s, s->left_commit.txn, is_traced(s) ? NULL : &nobody, &has_left, NULL) !=
+        ST_OK) {
+        session_drop_unproposed(s);
+        return false;
+    }
+    if (!has_left)
+        return true;
+    s->overlap->last->commit = s->left_commit;
+    s->overlap->last->coverage = stats->objectives.in_flight;
+    s->left_commit.txn = NULL;
+    stats->objectives.in_flight = COVERS_NOTHING;
+    session_stats_begin_settle(s);
+    session_stats_end_settle(s, ST_OK, NULL);
+    return true;
+}
+
+void session_drop_unproposed(struct session *s)
+{
+    if (s->left_commit.txn == NULL)
+        return;
+    txn_free(s->left_commit.txn);
+    s->left_commit.txn = NULL;
+    s->stats.wait.commits = false;
+    free(s->stats.commit.text);
+    s->stats.commit.text = NULL;
+    usage_add(&s->stats.usage, 0, 0, USAGE_COMMITS, -1); /* its repetition is counted */
 }
 
 bool overlap_has_statement(const struct session *s)

@@ -13,6 +13,8 @@
 #include "sql/session/session.h"
 #include "sql/session/session_objectives.h"
 
+enum { OVERLAP_MAX = 64 /* commits of a session that are in flight at once */ };
+
 /* A commit in flight, with what a failure needs of its batch, which is over. */
 struct left_commit {
     struct txn *txn; /* NULL: none */
@@ -31,6 +33,14 @@ bool session_await_overlapping(struct session *s);
  * have been undone, and must run again. It is set if the commit surely failed. */
 enum status session_settle_oldest(struct session *s, bool *out_repeats,
                                   struct err *err) MRD_CHECKED;
+
+/* For a proxy, whose statements leave their commits unproposed (F20). */
+
+/* Proposes that commit as one of them. If session_leaves() still holds, it could not overlap, and
+ * the earlier ones have succeeded. Returns false if it is doomed, and has been dropped. */
+bool session_overlap_unproposed(struct session *s);
+/* Rolls it back, if there is one. */
+void session_drop_unproposed(struct session *s);
 
 /* For the session. All of these do nothing while no commit overlaps. */
 

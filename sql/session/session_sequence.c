@@ -158,7 +158,7 @@ static enum status take_value(struct session *s, int64_t oid, bool uncached, int
     TRY(sequence_of(s, oid, 0, &o, err));
     TRY(check_writable(s, o, "nextval", err));
     if (s->delegation != NULL)
-        TRY(delegation_before_nextval(s, err));
+        TRY(delegation_before_nextval(s, o, err));
     shared = shared_sequence(s, o);
     TRY(shared == NULL
             ? next_own(s, o, out, err)

@@ -393,7 +393,7 @@ struct left_commit session_take_left_commit(struct session *s)
 
 /* The last commit of a call may be left to itself once it is proposed: then whoever ends it answers the client, and this thread
  * is free for what the client says next. */
-static bool propose_commit(struct session *s)
+static bool leave_commit(struct session *s)
 {
     struct txn_told told;
 
@@ -405,14 +405,6 @@ static bool propose_commit(struct session *s)
         s->stats.wait.commits = false;
         return false;
     }
-    return true;
-}
-
-/* A proxy leaves its commits unproposed, so that the gateway can get the reply first (F20). */
-static bool leave_commit(struct session *s)
-{
-    if (!(s->delegation != NULL && delegation_defer_commit(s)) && !propose_commit(s))
-        return false;
     s->left_commit = session_take_left_commit(s);
     return true;
 }
@@ -531,8 +523,10 @@ static enum status commit_txn(struct session *s, struct err *err)
         st = row_versions_stamp(&s->pool.stamps, s->txn, s->catalog, err);
         row_versions_forget(&s->pool.stamps);
     }
-    if (s->delegation != NULL && st == ST_OK && s->txn != NULL)
+    if (s->delegation != NULL && st == ST_OK && s->txn != NULL) {
         st = delegation_before_commit(s, err);
+        has_left = st == ST_OK && delegation_defer_commit(s);
+    }
     if (st == ST_OK && s->txn != NULL)
         st = overlap_commit(s, &has_left, err);
     if (st != ST_OK) {

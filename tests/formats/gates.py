@@ -24,7 +24,7 @@ ENCODED_ENUMS = {
     "worker_int.h": "item", "group.h": "group_wish", "config.h": "paxos_part",
     "paxos.h": "paxos_entry_kind paxos_msg_kind", "support.h": "support_kind",
     "snapshot_msg.h": "snapshot_msg_kind", "rpc_int.h": "frame_kind msg_kind",
-    "delegations_int.h": "delegation_message delegation_verdict",
+    "delegations_int.h": "delegation_message delegation_wish delegation_verdict",
 }
 
 

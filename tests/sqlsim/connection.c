@@ -7,6 +7,7 @@
 #include "sql/services/activity/activity.h"
 #include "sql/types/cast.h"
 #include "tests/sqlsim/world.h"
+#include "tools/meridiand/pgwire/frontend.h"
 
 enum { STATEMENT_BYTES = 1024 };
 
@@ -22,17 +23,15 @@ static struct outbox *open_outbox(void *connection)
 struct connection *connection_open(struct world *w)
 {
     for (;; world_pause(w, MS(50))) {
-        struct node *n = &w->nodes[world_pick(w, NODES)];
+        struct node *n = nodes_pick_running(w);
         struct session_options o = {.user = "sim", .database = "meridian", .replication = true};
-        struct connection *c;
+        struct connection *c = xcalloc(1, sizeof *c);
 
-        if (!n->up || n->frozen)
-            continue;
-        c = xcalloc(1, sizeof *c);
         c->node = n;
         arena_init(&c->mem, 0);
         *ARRAY_PUSH(&n->connections) = c;
-        o.pid = activity_id(n->id, ++n->n_sessions);
+        o.pid = n->frontend != NULL ? frontend_new_session_id(n->frontend)
+                                    : activity_id(n->id, ++n->n_sessions);
         o.open_outbox = open_outbox;
         o.outbox_arg = c;
         fibers_join_group(n->id);

@@ -173,6 +173,21 @@ static int64_t due_at(int64_t base, const struct timespec *t)
            rng_between(&sched.rng, 1, TIMER_SLACK_NS);
 }
 
+bool fibers_are_running(void)
+{
+    return sched.running != NULL;
+}
+
+bool fibers_wait(const void *key, int64_t for_ns)
+{
+    return !block(key, for_ns < 0 ? NEVER : sched.now + for_ns);
+}
+
+void fibers_wake(const void *key)
+{
+    wake(key, SIZE_MAX);
+}
+
 uint64_t fibers_hash(void)
 {
     return sched.hash;

@@ -21,6 +21,13 @@ void fibers_skew_calendar(int64_t error_ns);
 /* Returns a hash of all switches so far, with their times. */
 uint64_t fibers_hash(void);
 
+/* Returns whether fibers_start() has been called. */
+bool fibers_are_running(void);
+/* Blocks until fibers_wake() is called for `key`, or for at most `for_ns` unless that is negative.
+ * Returns false if the time is up. */
+bool fibers_wait(const void *key, int64_t for_ns);
+void fibers_wake(const void *key);
+
 /* Moves the caller to a group, which the threads that it creates inherit. The first is in 0. */
 void fibers_join_group(unsigned group);
 /* Lets no thread of the group run for a while, as SIGSTOP does. */

@@ -15,6 +15,7 @@ enum { OUTPUT_BYTES = 2048, RUN_CPU_MAX_S = 120, ASLEEP_MAX_S = 10, EXIT_USAGE =
 
 struct arguments {
     uint64_t first, last;
+    void (*run)(uint64_t seed, bool traces);
     bool traces;
 };
 
@@ -44,7 +45,7 @@ static bool await_output(pid_t child, int fd)
 }
 
 /* Returns true if the run passed. What it printed is in `output`. */
-static bool run_child(uint64_t seed, bool traces, char output[static OUTPUT_BYTES])
+static bool run_child(const struct arguments *a, uint64_t seed, char output[static OUTPUT_BYTES])
 {
     bool is_stuck;
     size_t len = 0;
@@ -58,11 +59,11 @@ static bool run_child(uint64_t seed, bool traces, char output[static OUTPUT_BYTE
         if (setrlimit(RLIMIT_CPU, &(struct rlimit){RUN_CPU_MAX_S, RUN_CPU_MAX_S}) != 0 ||
             setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}) != 0 || dup2(ends[1], STDOUT_FILENO) < 0)
             abort();
-        world_run(seed, traces);
+        a->run(seed, a->traces);
         _exit(0);
     }
-    (void)close(ends[1]);                                /* nothing was written through it */
-    is_stuck = !traces && !await_output(child, ends[0]); /* a trace can wait for its reader */
+    (void)close(ends[1]);                                   /* nothing was written through it */
+    is_stuck = !a->traces && !await_output(child, ends[0]); /* a trace can wait for its reader */
     if (is_stuck && kill(child, SIGKILL) != 0)
         abort();
     while ((n = read(ends[0], output + len, OUTPUT_BYTES - 1 - len)) > 0)
@@ -84,7 +85,7 @@ static bool run_seeds(const struct arguments *a)
     bool all_passed = true;
 
     for (uint64_t seed = a->first; seed <= a->last && all_passed; seed++) {
-        all_passed = run_child(seed, a->traces, output);
+        all_passed = run_child(a, seed, output);
         printf("seed %" PRIu64 ": %s", seed, output);
     }
     return all_passed;
@@ -100,9 +101,15 @@ static bool parse_seeds(const char *text, struct arguments *a)
     return *end == '\0' && a->first > 0 && a->first <= a->last;
 }
 
+static bool parse_world(const char *name, struct arguments *a)
+{
+    a->run = strcmp(name, "batches") == 0 ? world_run_batches : world_run_changes;
+    return a->run == world_run_batches || strcmp(name, "changes") == 0;
+}
+
 int main(int argc, char **argv)
 {
-    struct arguments a = {0};
+    struct arguments a = {.run = world_run_changes};
     bool is_valid = true;
 
     (void)setvbuf(stdout, NULL, _IONBF, 0); /* a child inherits no output, and the same heap */
@@ -113,11 +120,15 @@ int main(int argc, char **argv)
             mutant_choose(argv[++i]);
         else if (strcmp(argv[i], "--seeds") == 0 && i + 1 < argc)
             is_valid = parse_seeds(argv[++i], &a);
+        else if (strcmp(argv[i], "--world") == 0 && i + 1 < argc)
+            is_valid = parse_world(argv[++i], &a);
         else
             is_valid = false;
     }
     if (!is_valid || a.first == 0) {
-        (void)fputs("usage: sql-sim --seeds A[..B] [--trace] [--mutant NAME]\n", stderr);
+        (void)fputs("usage: sql-sim --seeds A[..B] [--world changes|batches] [--trace] "
+                    "[--mutant NAME]\n",
+                    stderr);
         return EXIT_USAGE;
     }
     return run_seeds(&a) ? 0 : 1;

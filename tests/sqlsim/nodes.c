@@ -14,6 +14,8 @@
 #include "storage/store.h"
 #include "tests/harness/steady.h"
 #include "tests/sqlsim/world.h"
+#include "tools/meridiand/pgwire/delegations.h"
+#include "tools/meridiand/pgwire/frontend.h"
 #include "txn/jobs/jobs.h"
 
 enum { LEASE_MS = 600, OP_TIMEOUT_MS = 3000, HISTORY_ROUND_MS = 500, END_POLL_MS = 50 };
@@ -183,6 +185,8 @@ static void start_node(struct node *n)
     open_store(n);
     open_rpc(n);
     open_sql(n);
+    if (n->world->profile.has_frontends)
+        frontends_start(n);
     store_start(n->store);
     rpc_start(n->rpc);
     for (size_t i = 0; i < sizeof threads / sizeof *threads; i++)
@@ -197,6 +201,7 @@ static void kill_node(struct node *n)
 {
     world_trace(n->world, "node %u is killed", n->id);
     n->world->counts.kills++;
+    n->n_kills++;
     n->up = false;
     rpc_set_fault(n->rpc, 0, &(struct rpc_fault){.cut = true});
     store_halt(n->store);
@@ -208,6 +213,8 @@ static void kill_node(struct node *n)
     jobs_stop(n->jobs);
     while (n->connections.n > 0) /* each notices, or is refused by the space */
         mono_sleep_until(mono_now() + MS(5));
+    frontends_count(n);
+    frontend_close(n->frontend);
     while (n->threads.n > 0)
         pthread_join(n->threads.items[--n->threads.n], NULL);
     sql_database_close(n->db);
@@ -215,6 +222,7 @@ static void kill_node(struct node *n)
     splits_free(n->splits);
     store_stop(n->store);
     rpc_close(n->rpc);
+    delegations_free(n->delegations);
     txn_space_close(n->space);
     store_close(n->store);
     metrics_free(n->metrics);
@@ -241,6 +249,16 @@ void nodes_start(struct world *w)
     }
 }
 
+struct node *nodes_pick_running(struct world *w)
+{
+    for (;; world_pause(w, MS(50))) {
+        struct node *n = &w->nodes[world_pick(w, NODES)];
+
+        if (n->up && !n->frozen)
+            return n;
+    }
+}
+
 /* Faults. */
 
 static void set_links(struct world *w, const struct node *of, struct rpc_fault fault)
@@ -254,7 +272,9 @@ static void degrade_link(struct world *w, struct node *from)
     node_id to = (from->id + (node_id)world_pick(w, NODES - 1)) % NODES + 1;
     struct rpc_fault fault = {.delay_ns = rng_between(&w->rng, 0, w->profile.delay_max_ns)};
 
-    fault.drop = world_pick(w, 4) == 0 ? 0.02 : 0;
+    fault.drop = world_pick(w, 4) == 0 ? w->profile.loss : 0;
+    if (w->profile.repeats_messages)
+        fault.duplicate = fault.reorder = fault.drop;
     world_trace(w, "link %u to %u: delay %lld ns, loss %g", from->id, to, (long long)fault.delay_ns,
                 fault.drop);
     rpc_set_fault(from->rpc, to, &fault);
@@ -277,6 +297,7 @@ static void freeze(struct world *w, struct node *n, int64_t for_ns)
     world_trace(w, "node %u is frozen for %lld ns", n->id, (long long)for_ns);
     fibers_freeze_group(n->id, for_ns);
     n->frozen = true;
+    n->n_freezes++;
     mono_sleep_until(mono_now() + for_ns);
     n->frozen = false;
 }
@@ -286,17 +307,17 @@ static void run_fault(struct world *w, struct node *n)
     switch (world_pick(w, 7)) {
     case 0:
         kill_node(n);
-        world_pause(w, MS(1500));
+        world_pause(w, w->profile.outage_ns);
         start_node(n);
         break;
     case 1:
         world_trace(w, "node %u is cut off", n->id);
         set_links(w, n, (struct rpc_fault){.cut = true});
-        world_pause(w, MS(1500));
+        world_pause(w, w->profile.outage_ns);
         set_links(w, n, (struct rpc_fault){0});
         break;
     case 2:
-        freeze(w, n, rng_between(&w->rng, MS(10), MS(1200)));
+        freeze(w, n, rng_between(&w->rng, MS(10), w->profile.outage_ns * 4 / 5));
         break;
     case 3:
     case 4:

@@ -1,4 +1,4 @@
-/* One run: clients work during faults, the consumers catch up, and all they got is checked. */
+/* One run: clients work during faults, and all that they got is checked. */
 #include "tests/sqlsim/world.h"
 
 #include <inttypes.h>
@@ -60,7 +60,7 @@ bool world_wants_more(const struct world *w, const char *consumer, tstamp positi
 
 static struct profile choose_profile(struct world *w)
 {
-    struct profile p;
+    struct profile p = {.outage_ns = MS(1500), .loss = 0.02};
 
     p.clock_bound_ns = world_pick(w, 3) == 0 ? MS(10) : 200 * NS_PER_US;
     p.delay_max_ns = world_pick(w, 2) == 0 ? MS(30) : MS(2);
@@ -110,16 +110,23 @@ static void report(const struct world *w)
            w->counts.too_old, w->counts.refusals, fibers_hash());
 }
 
-void world_run(uint64_t seed, bool traces)
+static struct world *world_new(uint64_t seed, bool traces)
 {
     struct world *w = xcalloc(1, sizeof *w);
-    struct clients writers = {0}, consumers = {0};
 
     w->traces = traces;
     rng_seed(&w->rng, seed);
     arena_init(&w->mem, 0);
     fibers_start(~seed, world_pick(w, 2) == 0 ? 0.02 : 0.001);
     w->profile = choose_profile(w);
+    return w;
+}
+
+void world_run_changes(uint64_t seed, bool traces)
+{
+    struct world *w = world_new(seed, traces);
+    struct clients writers = {0}, consumers = {0};
+
     nodes_start(w);
     writers_create_tables(w);
     slots_create_shared(w);
@@ -140,4 +147,24 @@ void world_run(uint64_t seed, bool traces)
         check_batch(w, w->batches.items[i]);
     listeners_check(w);
     report(w);
+}
+
+void world_run_batches(uint64_t seed, bool traces)
+{
+    struct world *w = world_new(seed, traces);
+    struct clients clients = {0};
+
+    w->profile.has_frontends = true;
+    w->profile.outlasts_slot_lock = false;
+    w->profile.outage_ns = world_pick(w, 2) == 0 ? MS(6000) : MS(1500);
+    w->profile.loss = world_pick(w, 2) == 0 ? 0.2 : 0.02;
+    w->profile.repeats_messages = world_pick(w, 2) == 0;
+    nodes_start(w);
+    chains_create(w);
+    start_clients(w, &clients, batches_send, BATCH_CLIENTS);
+    start_clients(w, &clients, chains_reshape, 1);
+    nodes_disturb(w, MS(FAULTS_MS));
+    w->writers_end = true;
+    join_clients(&clients);
+    chains_check(w);
 }

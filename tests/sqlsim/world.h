@@ -105,6 +105,31 @@ struct state {
     } tables[TABLES];
 };
 
+/* What the clients of the PostgreSQL port did. */
+
+enum { CHAINS = 6, BATCH_CLIENTS = 6 };
+
+enum step_kind {
+    STEP_APPEND, /* adds a link to a chain, and returns its position */
+    STEP_TWICE,  /* does that to two chains, and returns the position in the first */
+    STEP_MARK,   /* a blind write beside a chain */
+    STEP_READ,   /* returns the length of a chain */
+    STEP_FAIL,   /* appends, and then violates a constraint */
+    STEP_KINDS
+};
+
+/* One transaction of a batch. Its number is its index in world.steps, plus one. */
+struct step {
+    enum step_kind kind;
+    int client, chain;
+    enum outcome outcome;
+    int64_t value;         /* that it returned, or VALUE_NULL */
+    tstamp sent, answered; /* the latter is 0 if the connection broke */
+    int n_rows;            /* that it has left in the table */
+    int64_t position;      /* of its row in its chain */
+    tstamp ts;             /* of its commit */
+};
+
 /* Nodes. */
 
 struct node {
@@ -112,6 +137,7 @@ struct node {
     node_id id;
     bool up; /* it takes connections, and keeps those that it has */
     bool frozen, ending;
+    unsigned n_kills, n_freezes;
     uint32_t n_sessions;
     struct {
         ARRAY_OF(struct connection *)
@@ -129,11 +155,17 @@ struct node {
     struct jobs *jobs;
     struct splits *splits;
     struct sql_database *db;
+    struct delegations *delegations;
+    struct frontend *frontend; /* NULL unless the profile has frontends */
 };
 
 /* What the seed has chosen. */
 struct profile {
     int64_t clock_bound_ns, delay_max_ns, fault_gap_ns, think_ns;
+    int64_t outage_ns;     /* the longest that a node is down or cut off */
+    double loss;           /* of messages, on a link that loses some */
+    bool repeats_messages; /* such a link also duplicates and reorders them */
+    bool has_frontends;
     bool short_logs;         /* a node that was away needs snapshots */
     bool toggles_by_option;  /* TABLE_TOGGLED is never published; ALTER TABLE sets its changes */
     bool outlasts_slot_lock; /* one node is frozen for longer than its advisory locks last */
@@ -165,7 +197,11 @@ struct world {
     } states; /* ascending, from `start` on */
     struct slots *slots;
     struct {
+        ARRAY_OF(struct step *)
+    } steps; /* in the order in which they were sent */
+    struct {
         unsigned kills, transfers, splits, merges, versions, slots_busy, too_old, refusals;
+        int64_t delegated, lost_batches;
     } counts;
 };
 
@@ -177,7 +213,9 @@ struct client {
 };
 
 /* world.c */
-void world_run(uint64_t seed, bool traces); /* prints a line, unless it fails */
+/* These two print a line, unless they fail. */
+void world_run_changes(uint64_t seed, bool traces);
+void world_run_batches(uint64_t seed, bool traces);
 _Noreturn void world_fail(const char *format, ...) MRD_PRINTF(1, 2);
 void world_trace(const struct world *w, const char *format, ...) MRD_PRINTF(2, 3);
 int world_pick(struct world *w, int n); /* 0 to n - 1 */
@@ -188,6 +226,12 @@ bool world_wants_more(const struct world *w, const char *consumer, tstamp positi
 /* nodes.c */
 void nodes_start(struct world *w);
 void nodes_disturb(struct world *w, int64_t for_ns); /* all is healed when it returns */
+struct node *nodes_pick_running(struct world *w);
+
+/* frontends.c */
+void frontends_start(struct node *n);
+void frontends_count(struct node *n);        /* adds its delegated batches to world.counts */
+int frontends_connect(const struct node *n); /* returns a socket */
 
 /* connection.c */
 struct connection {
@@ -234,6 +278,12 @@ void batch_resolve(struct batch *b, tstamp through);
 void batch_expect_too_old(struct world *w, const struct batch *b, tstamp position);
 
 /* writers.c */
+/* Runs a statement while there are no faults, though perhaps no leader yet. Returns its commit. */
+tstamp writers_run_surely(struct world *w, const char *text);
+/* Calls `step` until the faults are over. If it returns false, a fault must explain the error. */
+void *writers_repeat(struct world *w, bool (*step)(struct world *, struct connection *),
+                     int64_t pause_ns);
+bool writers_split_or_merge(struct world *w, struct connection *c, const char *table, int key);
 void writers_create_tables(struct world *w);
 void *writers_write(void *client);
 void *writers_change_schema(void *client);
@@ -247,6 +297,12 @@ void slots_create_shared(struct world *w);
 void *slots_consume(void *client);
 void *listeners_listen(void *client);
 void listeners_check(const struct world *w);
+
+/* batches.c, chains.c: the clients of the PostgreSQL port, and their table. */
+void *batches_send(void *client);
+void chains_create(struct world *w);
+void *chains_reshape(void *client);
+void chains_check(struct world *w); /* prints the run's line */
 
 /* truth.c, check.c */
 void truth_collect(struct world *w); /* settles the outcomes, and fills w->states */

@@ -5,8 +5,7 @@
 
 enum { TRIES_MAX = 100 };
 
-/* Runs a statement while there are no faults, though perhaps no leader yet. Returns its commit. */
-static tstamp run_surely(struct world *w, const char *text)
+tstamp writers_run_surely(struct world *w, const char *text)
 {
     struct connection *c = connection_open(w);
     tstamp ts;
@@ -24,7 +23,7 @@ static tstamp run_surely(struct world *w, const char *text)
 
 void writers_create_tables(struct world *w)
 {
-    (void)run_surely(
+    (void)writers_run_surely(
         w,
         arena_printf(&w->mem,
                      "CREATE TABLE ledger (id int PRIMARY KEY);"
@@ -38,7 +37,7 @@ void writers_create_tables(struct world *w)
                      BRIEF_HISTORY_MS,
                      w->profile.toggles_by_option ? "ALTER TABLE toggled SET (changes = on)"
                                                   : "ALTER PUBLICATION lasting ADD TABLE toggled"));
-    w->start = run_surely(
+    w->start = writers_run_surely(
         w,
         arena_printf(&w->mem,
                      "INSERT INTO steady SELECT i, i, 0 FROM generate_series(1, %d) i;"
@@ -249,22 +248,28 @@ static bool change_schema_once(struct world *w, struct connection *c)
     return change_catalog(w, c, table, any_change(w));
 }
 
-/* Few split points, so that a merge often finds one. */
-static bool split_or_merge_once(struct world *w, struct connection *c)
+bool writers_split_or_merge(struct world *w, struct connection *c, const char *table, int key)
 {
-    const char *table = table_names[world_pick(w, TABLES)];
     bool splits = world_pick(w, 2) == 0;
 
     if (!connection_run(c, "ALTER TABLE %s %s AT VALUES (%d)", table, splits ? "SPLIT" : "UNSPLIT",
-                        1 + KEYS / 2 * world_pick(w, 2)))
+                        key))
         return connection_failed_with(c, "42") || connection_failed_with(c, "55");
     w->counts.splits += splits;
     w->counts.merges += !splits;
     return true;
 }
 
-static void *repeat(struct world *w, bool (*step)(struct world *, struct connection *),
-                    int64_t pause_ns)
+/* Few split points, so that a merge often finds one. */
+static bool split_or_merge_once(struct world *w, struct connection *c)
+{
+    const char *table = table_names[world_pick(w, TABLES)];
+
+    return writers_split_or_merge(w, c, table, 1 + KEYS / 2 * world_pick(w, 2));
+}
+
+void *writers_repeat(struct world *w, bool (*step)(struct world *, struct connection *),
+                     int64_t pause_ns)
 {
     while (!w->writers_end) {
         struct connection *c = connection_open(w);
@@ -285,21 +290,21 @@ void *writers_write(void *client)
 {
     struct world *w = ((struct client *)client)->world;
 
-    return repeat(w, write_once, w->profile.think_ns);
+    return writers_repeat(w, write_once, w->profile.think_ns);
 }
 
 void *writers_change_schema(void *client)
 {
-    return repeat(((struct client *)client)->world, change_schema_once, MS(300));
+    return writers_repeat(((struct client *)client)->world, change_schema_once, MS(300));
 }
 
 void *writers_split_and_merge(void *client)
 {
-    return repeat(((struct client *)client)->world, split_or_merge_once, MS(400));
+    return writers_repeat(((struct client *)client)->world, split_or_merge_once, MS(400));
 }
 
 void writers_commit_last(struct world *w)
 {
-    w->goal =
-        run_surely(w, "INSERT INTO ledger VALUES (-1) ON CONFLICT (id) DO UPDATE SET id = -1");
+    w->goal = writers_run_surely(
+        w, "INSERT INTO ledger VALUES (-1) ON CONFLICT (id) DO UPDATE SET id = -1");
 }

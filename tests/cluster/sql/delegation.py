@@ -2,6 +2,7 @@
 
 The gateway leads nothing. A case prints nothing, or fails.
 """
+import contextlib
 import os
 import signal
 import socket
@@ -171,6 +172,14 @@ def case_sequences():
     check(c.run("SELECT lastval()"), ["3"])
 
 
+def case_cached_sequences():
+    reset("CREATE SEQUENCE cached CACHE 100; CREATE SEQUENCE spread BIT_REVERSED_POSITIVE")
+    c = Client()
+    expect(c, "here", "SELECT nextval('cached')", ["1"])
+    expect(c, "returned", f"{BUMP}; SELECT nextval('cached')", ["2"])
+    expect(c, "there", f"{BUMP}; SELECT nextval('spread') > 0", ["t"])
+
+
 def case_roles():
     reset("CREATE ROLE ann LOGIN NOINHERIT; CREATE ROLE staff; GRANT staff TO ann;"
           "GRANT ALL ON t TO ann, staff;"
@@ -269,6 +278,24 @@ def case_automatic():
     check(["Delegated To: node 1" in plan for plan in plans], [False, True])
 
 
+def case_long_results():
+    """A result that a proxy could not return makes no statement look worth delegating."""
+    reset()
+    c = Client("automatic")
+    for _ in range(3):
+        expect(c, "here", "UPDATE t SET v = -v WHERE k = 3 RETURNING repeat('x', 70000)",
+               ["x" * 70000])
+
+
+def case_several_timeouts():
+    """The statements of a text have a timeout each, also when it runs a second time."""
+    reset()
+    c = Client()
+    c.run("SET statement_timeout = 3000")
+    naps = "DO $$ BEGIN PERFORM pg_sleep(0.5); END $$; " * 7
+    expect(c, "returned", f"{BUMP}; {naps} SET app.x = 1", [])
+
+
 def blocked(c):
     """Starts a delegated statement that waits for a lock. Returns the holder and the session."""
     holder = Client("off", LEADER)
@@ -323,19 +350,53 @@ def case_cancelled_pipeline():
     holder.run("COMMIT")
 
 
+@contextlib.contextmanager
+def frozen():
+    """Stops the node whose process id follows the ports."""
+    os.kill(int(sys.argv[4]), signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(int(sys.argv[4]), signal.SIGCONT)
+
+
 def case_orphan():
-    """Stops the gateway, whose process id follows the ports, while its proxy holds a lock."""
+    """The gateway is frozen while its proxy holds a lock."""
     reset()
     c, leader = Client(), Client("off", LEADER)
     holder, _ = blocked(c)
-    os.kill(int(sys.argv[4]), signal.SIGSTOP)
-    try:
+    with frozen():
         check(leader.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
-    finally:
-        os.kill(int(sys.argv[4]), signal.SIGCONT)
     holder.run("COMMIT")
     check(outline(c.replies()), [])
     check(admin.run("SELECT v FROM t WHERE k <= 2 ORDER BY k"), ["11", "0"])
+
+
+def case_silent():
+    """The leader is frozen, and no other node can take over."""
+    reset()
+    c = Client()
+    c.run("SET statement_timeout = 300")
+    with frozen():
+        expect(c, "there", "SELECT v FROM t WHERE k = 1", ["57014"])
+        expect(c, "here", BUMP, ["57014"])
+    c.run("RESET statement_timeout")
+    before = counts()[0]
+    wait("a batch for the thawed node", lambda: c.run(BUMP) == [] and counts()[0] > before)
+
+
+def case_new_quota():
+    reset("CREATE ROLE hog LOGIN; GRANT ALL ON t TO hog")
+    c = Client(user="hog")
+    holder, _ = blocked(c)
+    before = counts()[1]
+    admin.run("ALTER ROLE hog SET quota.cpu_percent = 50")
+    wait("the batch to come back", lambda: counts()[1] > before)
+    holder.run("COMMIT")
+    check(outline(c.replies()), [])
+    check(admin.run("SELECT v FROM t WHERE k <= 2 ORDER BY k"), ["11", "0"])
+    c.close()
+    admin.run("DROP OWNED BY hog; DROP ROLE hog")
 
 
 def case_accounts():
@@ -388,7 +449,8 @@ def lose(n_transactions, replies, value):
     reset()
     c = Client()
     c.send(parse(BUMP + " RETURNING v", "bump") + SYNC)
-    check(c.results((run("bump") + SYNC) * n_transactions, n_transactions), replies)
+    batch = (run("bump") + SYNC) * n_transactions
+    check(ran("there", lambda: c.results(batch, n_transactions)), replies)
     leader = Client("off", LEADER)
     wait("the proxy",
          lambda: not leader.run("SELECT 1 FROM pg_locks WHERE mode LIKE '%Exclusive%'"))
@@ -401,6 +463,10 @@ def case_lost_result():
 
 def case_lost_notice():
     lose(2, ["40003", "40003"], "12")
+
+
+def case_result_sent_again():
+    lose(2, ["11", "12"], "12")
 
 
 def case_late_commit():

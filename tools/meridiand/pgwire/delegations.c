@@ -22,7 +22,7 @@ static void on_message(void *arg, const struct rpc_msg *in)
     if (msg.kind == DELEGATION_RUN || msg.kind == DELEGATION_POKE)
         proxies_receive_locked(d, &msg);
     else
-        delegate_receive_locked(d, &msg);
+        remote_batch_receive_locked(d, &msg);
     pthread_mutex_unlock(&d->mu);
 }
 
@@ -85,11 +85,11 @@ void delegation_send(struct delegations *d, node_id to, struct buf *message_take
     buf_fini(message_take);
 }
 
-int64_t delegation_silence_ns(struct delegations *d, node_id peer)
+int64_t delegation_wait_ns(struct delegations *d, node_id peer, int ms)
 {
     int64_t rtt = rpc_peer_rtt_ns(d->rpc, peer);
 
-    return DELEGATION_SILENCE_MS * (int64_t)NS_PER_MS + (rtt > 0 ? 2 * rtt : 0);
+    return ms * (int64_t)NS_PER_MS + (rtt > 0 ? 2 * rtt : 0);
 }
 
 void progress_put(struct buf *out, const struct progress *p)

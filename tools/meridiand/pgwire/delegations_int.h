@@ -1,6 +1,7 @@
 /*
  * delegations_int.h - what the files of delegation share: delegations.c (the messages), delegate.c
- * (the gateway), proxies.c (the proxies of a node) and proxy.c (the batch of one).
+ * and remote_batch.c (the gateway), proxies.c (the proxies of a node) and proxy.c (the batch of
+ * one).
  *
  * All messages are one-way, and name their batch. docs/internals/delegation.md lists them.
  */
@@ -16,8 +17,9 @@
 enum {
     DELEGATION_FORMAT = 1,
     DELEGATION_BUCKETS = 256,
+    DELEGATION_SILENT_NODES = 16,
     DELEGATION_POKE_MS = 400,
-    DELEGATION_SILENCE_MS = 3000 /* plus two round trips, until a side counts as lost */
+    DELEGATION_SILENCE_MS = 3000 /* plus two round trips, until a gateway counts as lost */
 };
 
 enum delegation_message {
@@ -25,7 +27,15 @@ enum delegation_message {
     DELEGATION_POKE,
     DELEGATION_ALIVE, /* to the gateway, like the rest */
     DELEGATION_NOTICE,
-    DELEGATION_RESULT
+    DELEGATION_RESULT,
+    DELEGATION_ABSENT
+};
+
+/* What a POKE asks of the proxy. A later wish overrides an earlier one. */
+enum delegation_wish {
+    WISH_NONE = 0,
+    WISH_CANCEL, /* the client has cancelled its statement */
+    WISH_RECALL  /* the running transaction is to be given up */
 };
 
 /* What became of the transaction after those that a result reports. */
@@ -62,14 +72,16 @@ struct proxy {
 
     /* Guarded by all->mu, as are changes of conn.s. */
     struct proxy *next;
-    struct txn_id newest; /* of the batches that it was sent */
-    struct txn_id batch;  /* that it runs; start 0: it is idle */
-    struct buf request;   /* of that batch; constant meanwhile */
-    int64_t heard_mono;   /* when it last had a message, or became idle */
-    unsigned n_approved;  /* notices that the gateway has confirmed */
-    bool is_retired;      /* it is in no bucket, and its thread ends */
+    struct txn_id newest;   /* of the batches that it was sent */
+    struct txn_id batch;    /* that it runs; start 0: it is idle */
+    struct buf request;     /* of that batch; constant meanwhile */
+    struct txn_id answered; /* the last batch that it has run */
+    struct buf result;      /* of that batch, for a gateway that has missed it */
+    int64_t heard_mono;     /* when it last had a message, or became idle */
+    unsigned n_approved;    /* notices that the gateway has confirmed */
+    bool is_retired;        /* it is in no bucket, and its thread ends */
     _Atomic bool is_cancelled;
-    _Atomic bool is_recalled;      /* F25: the cancellation is not the client's */
+    _Atomic bool is_recalled;      /* the cancellation is not the client's */
     _Atomic int64_t answered_mono; /* when a transaction of the batch last ended, or 0 */
     _Atomic bool is_mute;          /* by a fault point */
 
@@ -91,8 +103,12 @@ struct delegations {
     struct frontend *frontend; /* NULL: no proxy is started */
     struct remote_batch *batches[DELEGATION_BUCKETS]; /* by the session's id, like the next */
     struct proxy *proxies[DELEGATION_BUCKETS];
-    unsigned n_proxies; /* in the buckets */
-    unsigned n_threads; /* of proxies, and the watcher */
+    struct silent_node {
+        node_id node;
+        int64_t poked_mono;
+    } silent[DELEGATION_SILENT_NODES]; /* by their ids; they get no batch until they are heard */
+    unsigned n_proxies;                /* in the buckets */
+    unsigned n_threads;                /* of proxies, and the watcher */
     bool has_watcher;
     int64_t full_until_mono; /* no proxy is started before */
     pthread_cond_t ended;    /* a thread has */
@@ -103,13 +119,14 @@ struct delegations {
 void delegation_begin_message(struct buf *out, enum delegation_message kind, struct txn_id batch,
                               uint32_t pid);
 void delegation_send(struct delegations *d, node_id to, struct buf *message_take);
-int64_t delegation_silence_ns(struct delegations *d, node_id peer);
+/* Returns so many milliseconds and two round trips to the peer. */
+int64_t delegation_wait_ns(struct delegations *d, node_id peer, int ms);
 void progress_put(struct buf *out, const struct progress *p);
 void progress_get(struct rd *in, struct progress *io);
 void progress_copy(struct progress *to, const struct progress *from);
 
 /* These two run on the receiving thread. */
-void delegate_receive_locked(struct delegations *d, struct delegation_msg *msg);
+void remote_batch_receive_locked(struct delegations *d, struct delegation_msg *msg);
 void proxies_receive_locked(struct delegations *d, struct delegation_msg *msg);
 
 /* proxy.c. Runs the batch in p->request, and appends its result. */

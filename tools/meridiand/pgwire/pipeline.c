@@ -14,8 +14,6 @@
 
 #include "base/check.h"
 
-enum { QUEUED_MAX = 64 };
-
 struct queued_reply {
     struct queued_reply *next;
     struct conn *c;
@@ -102,7 +100,7 @@ bool pipeline_may_overlap(void *arg, struct txn_told *out)
 
     if (c->seen || !c->w.held || c->outbox != NULL || c->f->opts.backend->settle_oldest == NULL)
         return false;
-    if (c->proxy != NULL) /* F20: it announces each commit before it proposes that */
+    if (c->proxy != NULL) /* F20: it announces each commit, and then overlaps it itself */
         return false;
     if (!pipeline_is_busy(c) && !starts_pipeline(&c->w))
         return false;
@@ -236,7 +234,7 @@ bool pipeline_end_batch(struct conn *c)
 
     c->rests = false;
     c->complete_end = 0;
-    if (is_queued && c->pipeline->n < QUEUED_MAX && has_next_batch(c)) {
+    if (is_queued && c->pipeline->n < OVERLAP_MAX && has_next_batch(c)) {
         wire_hold(&c->w);
         return true;
     }

@@ -3,6 +3,9 @@
 
 #include "base/fault.h"
 #include "base/memory_pool.h"
+#include "base/mutant.h"
+#include "base/rpc.h"
+#include "base/rpc_types.h"
 #include "tools/meridiand/pgwire/delegations_int.h"
 #include "txn/core/idmap.h"
 
@@ -25,6 +28,13 @@ static void cancel_locked(struct proxy *p)
     if (p->conn.s != NULL)
         session_cancel(p->conn.s);
     waker_call(&p->waker);
+}
+
+/* The client has not asked for this, so the statement does not count as failed. */
+static void recall_locked(struct proxy *p)
+{
+    p->is_recalled = true;
+    cancel_locked(p);
 }
 
 static void retire_locked(struct proxy *p)
@@ -63,6 +73,12 @@ static bool await_batch(struct proxy *p)
     }
 }
 
+static void send_result(struct proxy *p)
+{
+    if (!FAULT(p->all->faults, "proxy.lose_result"))
+        rpc_send(p->all->rpc, p->gateway, RPC_CONSENSUS, DELEGATION_RPC, buf_bytes(&p->result));
+}
+
 static void *proxy_main(void *proxy_take)
 {
     struct proxy *p = proxy_take;
@@ -76,14 +92,16 @@ static void *proxy_main(void *proxy_take)
         delegation_begin_message(&result, DELEGATION_RESULT, p->batch, p->pid);
         proxy_run_batch(p, &result);
         pthread_mutex_lock(&d->mu); /* it is idle before the gateway can send the next batch */
+        p->answered = p->batch;
         p->batch.start = 0;
         p->heard_mono = mono_now();
         buf_fini(&p->request);
+        buf_fini(&p->result);
+        p->result = result;
         pthread_mutex_unlock(&d->mu);
-        if (!FAULT(d->faults, "proxy.lose_result"))
-            delegation_send(d, p->gateway, &result);
-        buf_fini(&result);
+        send_result(p); /* only this thread changes it */
     }
+    buf_fini(&p->result);
     proxy_close_session(p);
     arena_fini(&p->conn.msg_mem);
     arena_fini(&p->conn.row_mem);
@@ -105,8 +123,11 @@ static void watch_locked(struct delegations *d, int64_t now)
             next = p->next;
             if (!is_busy(p) && (d->frontend == NULL || silent_ns > IDLE_MS * (int64_t)NS_PER_MS))
                 retire_locked(p);
-            else if (is_busy(p) && (p->is_cancelled || d->frontend == NULL ||
-                                    silent_ns > delegation_silence_ns(d, p->gateway)))
+            else if (is_busy(p) &&
+                     (d->frontend == NULL ||
+                      silent_ns > delegation_wait_ns(d, p->gateway, DELEGATION_SILENCE_MS)))
+                recall_locked(p);
+            else if (is_busy(p) && p->is_cancelled)
                 cancel_locked(p);
         }
     }
@@ -195,13 +216,13 @@ static void take_batch_locked(struct delegations *d, struct proxy *p, struct del
 {
     if (p == NULL)
         p = start_proxy_locked(d, msg);
-    if (p != NULL && msg->batch.start <= p->newest.start &&
+    if (p != NULL && !MUTATED(duplicate_batch_runs) && msg->batch.start <= p->newest.start &&
         (int32_t)(msg->batch.counter - p->newest.counter) <= 0)
         return; /* F24: a duplicate */
     if (p != NULL)
         p->newest = msg->batch;
     if (p != NULL && is_busy(p)) /* the gateway has given that batch up */
-        cancel_locked(p);
+        recall_locked(p);
     if (p == NULL || is_busy(p) || d->frontend == NULL || d->frontend->closing) {
         answer(d, msg, DELEGATION_RESULT);
         return;
@@ -216,42 +237,45 @@ static void take_batch_locked(struct delegations *d, struct proxy *p, struct del
 }
 
 /* F25: what a transaction waits for may itself wait for the replies of those before it. */
-static void recall_if_slow_locked(struct proxy *p)
+static bool holds_back_replies(const struct proxy *p)
 {
     const int64_t answered = p->answered_mono;
 
-    if (answered == 0 || p->heard_mono - answered < DELEGATION_POKE_MS * (int64_t)NS_PER_MS / 2)
-        return;
-    p->is_recalled = true;
-    cancel_locked(p);
+    return answered != 0 && p->heard_mono - answered >= DELEGATION_POKE_MS * (int64_t)NS_PER_MS / 2;
+}
+
+static void take_poke_locked(struct proxy *p, struct delegation_msg *msg)
+{
+    const uint8_t wish = rd_u8(&msg->rest);
+    const uint64_t n_approved = rd_varint(&msg->rest);
+
+    p->heard_mono = mono_now();
+    if (wish == WISH_CANCEL)
+        cancel_locked(p);
+    else if (wish == WISH_RECALL || holds_back_replies(p))
+        recall_locked(p);
+    if (n_approved > p->n_approved) {
+        p->n_approved = (unsigned)n_approved;
+        waker_call(&p->waker);
+    }
+    answer(p->all, msg, DELEGATION_ALIVE);
 }
 
 void proxies_receive_locked(struct delegations *d, struct delegation_msg *msg)
 {
     struct proxy *p = *bucket_of(d, msg->pid);
-    uint64_t n_approved;
 
     while (p != NULL &&
            (p->pid != msg->pid || p->gateway != msg->from || p->incarnation != msg->incarnation))
         p = p->next;
-    if (msg->kind == DELEGATION_RUN) {
+    if (msg->kind == DELEGATION_RUN)
         take_batch_locked(d, p, msg);
-        return;
-    }
-    if (p == NULL || !txn_id_eq(p->batch, msg->batch))
-        return;
-    p->heard_mono = mono_now();
-    if (rd_u8(&msg->rest) != 0)
-        cancel_locked(p);
-    else
-        recall_if_slow_locked(p);
-    n_approved = rd_varint(&msg->rest);
-    if (n_approved > p->n_approved) {
-        p->n_approved = (unsigned)n_approved;
-        waker_call(&p->waker);
-    }
-    if (!p->is_mute)
-        answer(d, msg, DELEGATION_ALIVE);
+    else if (p != NULL && txn_id_eq(p->answered, msg->batch))
+        send_result(p);
+    else if (p == NULL || !txn_id_eq(p->batch, msg->batch))
+        answer(d, msg, DELEGATION_ABSENT);
+    else if (!p->is_mute)
+        take_poke_locked(p, msg);
 }
 
 void delegations_stop(struct delegations *d)

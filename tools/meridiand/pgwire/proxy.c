@@ -2,7 +2,9 @@
  * A proxy runs a delegated batch through the handlers of an ordinary connection. It has no socket,
  * so a reply that would have to be flushed before its end fails, and is given up.
  */
+#include "base/array.h"
 #include "base/fault.h"
+#include "base/mutant.h"
 #include "sql/func/func.h"
 #include "tools/meridiand/pgwire/delegations_int.h"
 
@@ -11,6 +13,9 @@ struct proxy_run {
     enum delegation_verdict verdict;
     struct buf out; /* the replies so far */
     struct progress done, next;
+    struct {
+        ARRAY_OF(struct progress)
+    } in_flight;        /* of the session's overlapping commits, in their order */
     size_t n_announced; /* bytes of `out` */
     unsigned n_notices, n_transactions;
     uint8_t handling; /* the type of the current message */
@@ -59,7 +64,8 @@ static bool is_granted(const struct delegation_grant *g, group_id home)
 
 static bool await_approval(struct proxy *p)
 {
-    const int64_t until = mono_now() + delegation_silence_ns(p->all, p->gateway);
+    const int64_t until =
+        mono_now() + delegation_wait_ns(p->all, p->gateway, DELEGATION_SILENCE_MS);
 
     for (int64_t now; !p->is_cancelled && (now = mono_now()) < until;) {
         bool is_approved;
@@ -82,7 +88,10 @@ static bool announce(struct proxy *p, group_id home)
     struct buf notice = {0};
 
     delegation_begin_message(&notice, DELEGATION_NOTICE, r->grant.id, p->pid);
-    buf_put_varint(&notice, r->n_notices++);
+    buf_put_varint(&notice, r->n_notices);
+    buf_put_varint(&notice,
+                   r->n_notices - (MUTATED(proposal_counts_as_commit) ? 0 : r->in_flight.n));
+    r->n_notices++;
     buf_put_varint(&notice, home);
     buf_put_u8(&notice, needs_approval);
     buf_put_bytes(&notice, bytes_of(r->out.ptr + r->n_announced, r->out.len - r->n_announced));
@@ -91,10 +100,10 @@ static bool announce(struct proxy *p, group_id home)
     if (!FAULT(p->all->faults, "proxy.lose_notice"))
         delegation_send(p->all, p->gateway, &notice);
     buf_fini(&notice);
-    return !needs_approval || await_approval(p);
+    return !needs_approval || MUTATED(home_not_approved) || await_approval(p);
 }
 
-/* For tests: behaves like a node that is cut off until its gateway has settled the batch. */
+/* For tests: behaves like a node that is cut off for so long that its gateway settles the batch. */
 static void stall(struct proxy *p)
 {
     p->is_mute = true;
@@ -106,28 +115,89 @@ static void stall(struct proxy *p)
     pthread_mutex_unlock(&p->all->mu);
 }
 
-static bool is_in_doubt(enum status st, const struct err *err)
+static enum delegation_verdict verdict_of(enum status st, const struct err *err)
 {
+    if (st == ST_OK)
+        return VERDICT_NOT_BEGUN;
     return (st != ST_ABORT && st != ST_RETRY && st != ST_REJECT) ||
-           strcmp(err->sqlstate, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN) == 0;
+                   strcmp(err->sqlstate, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN) == 0
+               ? VERDICT_IN_DOUBT
+               : VERDICT_GIVEN_UP;
+}
+
+static void note_state(struct proxy *p, struct progress *io)
+{
+    buf_reset(&io->state);
+    delegation_put_state(p->conn.s, &io->state);
+}
+
+static void finish_transaction(struct proxy_run *r, const struct progress *progress)
+{
+    progress_copy(&r->done, progress);
+    r->n_transactions++;
+}
+
+/* Finishes the transactions whose commits are in flight, up to the first that fails. With any other
+ * verdict than VERDICT_NOT_BEGUN, what has run since is void (T50). */
+static enum delegation_verdict settle_in_flight(struct proxy *p)
+{
+    struct proxy_run *r = p->run;
+    enum delegation_verdict verdict = VERDICT_NOT_BEGUN;
+
+    for (size_t i = 0; session_n_overlapping(p->conn.s) > 0; i++) {
+        struct err err;
+        bool repeats;
+        const enum status st = session_settle_oldest(p->conn.s, &repeats, &err);
+
+        ASSERT(i < r->in_flight.n);
+        if (verdict != VERDICT_NOT_BEGUN)
+            continue;
+        verdict = verdict_of(st, &err);
+        if (st == ST_OK)
+            finish_transaction(r, &r->in_flight.items[i]);
+        if (st == ST_OK && repeats) {
+            note_state(p, &r->done); /* the commit may have another timestamp */
+            verdict = VERDICT_GIVEN_UP;
+        }
+    }
+    while (r->in_flight.n > 0)
+        buf_fini(&r->in_flight.items[--r->in_flight.n].state);
+    return verdict;
+}
+
+/* Ends a transaction that wrote nothing, or whose commit does not overlap with others. */
+static enum delegation_verdict settle_all(struct proxy *p)
+{
+    struct err err;
+    const enum delegation_verdict own = verdict_of(session_settle(p->conn.s, &err), &err);
+    enum delegation_verdict earlier;
+
+    note_state(p, &p->run->next);
+    earlier = settle_in_flight(p);
+    if (earlier != VERDICT_NOT_BEGUN)
+        return earlier;
+    if (own == VERDICT_NOT_BEGUN)
+        finish_transaction(p->run, &p->run->next);
+    return own;
 }
 
 static enum delegation_verdict commit(struct proxy *p, group_id home)
 {
-    struct err err;
-    enum status st;
+    struct proxy_run *r = p->run;
+    struct session *s = p->conn.s;
 
-    p->answered_mono = 0; /* a commit is not recalled */
     if (!announce(p, home))
         return VERDICT_GIVEN_UP;
     if (FAULT(p->all->faults, "proxy.stall"))
         stall(p);
-    st = session_settle(p->conn.s, &err);
-    if (st != ST_OK)
-        return is_in_doubt(st, &err) ? VERDICT_IN_DOUBT : VERDICT_GIVEN_UP;
-    buf_reset(&p->run->next.state);
-    delegation_put_state(p->conn.s, &p->run->next.state);
-    return VERDICT_NOT_BEGUN;
+    if ((r->in_flight.n > 0 || wire_has_message(&p->conn.w)) && !session_overlap_unproposed(s))
+        return VERDICT_GIVEN_UP;
+    if (session_leaves(s))
+        return settle_all(p);
+    note_state(p, &r->next);
+    *ARRAY_PUSH(&r->in_flight) = r->next;
+    r->next.state = (struct buf){0};
+    return r->in_flight.n < OVERLAP_MAX ? VERDICT_NOT_BEGUN : settle_in_flight(p);
 }
 
 /* The handlers' calls */
@@ -158,7 +228,7 @@ bool proxy_end_transaction(struct proxy *p)
     struct conn *c = &p->conn;
     group_id home;
 
-    r->must_return |= p->is_recalled; /* an EXCEPTION clause may have caught the cancellation */
+    r->must_return |= p->is_recalled; /* the statement may have begun after the cancellation */
     if (r->must_return || c->seen || !delegation_may_answer(c->s, &home))
         return false;
     extended_forget_portals(c);
@@ -167,13 +237,11 @@ bool proxy_end_transaction(struct proxy *p)
     buf_reset(&c->w.out);
     r->next.n_in = c->w.in_at;
     r->next.n_out = r->out.len;
-    buf_reset(&r->next.state);
-    delegation_put_state(c->s, &r->next.state);
-    r->verdict = session_leaves(c->s) ? commit(p, home) : VERDICT_NOT_BEGUN;
+    note_state(p, &r->next);
+    p->answered_mono = 0; /* a commit is not recalled */
+    r->verdict = session_leaves(c->s) ? commit(p, home) : settle_all(p);
     if (r->verdict != VERDICT_NOT_BEGUN)
         return false;
-    progress_copy(&r->done, &r->next);
-    r->n_transactions++;
     p->answered_mono = mono_now();
     c->complete_end = 0;
     wire_hold(&c->w);
@@ -209,6 +277,23 @@ static bool handle_next(struct proxy *p)
     return goes_on && !r->must_return;
 }
 
+/* Rolls back a transaction that has been given up, and awaits the commits before it. */
+static void end_messages(struct proxy *p)
+{
+    struct proxy_run *r = p->run;
+    enum delegation_verdict verdict;
+
+    session_drop_unproposed(p->conn.s);
+    if (r->in_flight.n == 0)
+        return;
+    p->answered_mono = 0;
+    if (r->verdict != VERDICT_NOT_BEGUN)
+        session_failed(p->conn.s);
+    verdict = settle_in_flight(p);
+    if (verdict != VERDICT_NOT_BEGUN)
+        r->verdict = verdict;
+}
+
 static void run_messages(struct proxy *p, size_t start, size_t len)
 {
     struct conn *c = &p->conn;
@@ -224,6 +309,7 @@ static void run_messages(struct proxy *p, size_t start, size_t len)
     c->complete_end = 0;
     while (handle_next(p))
         continue;
+    end_messages(p);
     extended_forget_portals(c);
     buf_fini(&c->w.out);
 }
@@ -282,6 +368,7 @@ void proxy_run_batch(struct proxy *p, struct buf *out_result)
         proxy_close_session(p); /* it may have state that the client's session lacks */
     }
     p->run = NULL;
+    ARRAY_FINI(&r.in_flight);
     buf_fini(&r.out);
     buf_fini(&r.done.state);
     buf_fini(&r.next.state);
