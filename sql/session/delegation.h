@@ -35,10 +35,12 @@ const enum delegation_mode *delegation_mode_of(const struct session *s);
 
 struct delegation_offer {
     struct delegation_hints *hints; /* the node's */
-    const bool *is_seen;            /* some output has reached the client */
-    bool is_pipeline;               /* the batch has several transactions */
+    /* Counts the transactions of the batch. It returns 0 unless that is closed, and the client has
+     * seen nothing of it. Most batches never need the answer. */
+    unsigned (*count_transactions)(void *arg);
+    void *arg;
 };
-/* A closed batch begins. Unless its probe finds a node, delegation_finish() comes next. */
+/* A batch begins. Unless its probe finds a node, delegation_finish() comes next. */
 void delegation_offer(struct session *s, const struct delegation_offer *offer);
 /* The batch's first transaction has ended at the gateway. */
 void delegation_finish(struct session *s);

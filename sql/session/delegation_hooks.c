@@ -30,7 +30,7 @@ static enum status before_call(void *session, const struct watched_call *call, s
     if (!is_for_rows(call->key))
         return ST_OK;
     if (call->may_stop && call->tablet != 0 && d->phase == PHASE_PROBING &&
-        delegation_end_probe(s, (struct txn_leader){call->tablet, call->node}, err) != ST_OK)
+        delegation_probe_call(s, (struct txn_leader){call->tablet, call->node}, err) != ST_OK)
         return err->st;
     if (call->may_stop && d->phase == PHASE_FOUND)
         return delegation_stop(s, err);
@@ -153,8 +153,7 @@ enum status delegation_before_nextval(struct session *s, const struct object *se
     if (seq->sequence->cache > 1 && !seq->sequence->reversed && !MUTATED(proxy_takes_cached_values))
         return delegation_keep_here(s, err);
     if (s->delegation->phase == PHASE_PROBING && !MUTATED(probe_takes_nextval))
-        return delegation_end_probe(
-            s, txn_locate_tablet(s->db->opts.space, s->delegation->hint.tablet), err);
+        return delegation_probe_nextval(s, err);
     return check_portable(s, err);
 }
 
@@ -165,7 +164,7 @@ enum status delegation_before_commit(struct session *s, struct err *err)
 
     TRY(check_portable(s, err));
     if (d->phase == PHASE_PROBING)
-        return delegation_end_probe(s, txn_locate_writes(s->txn), err);
+        return delegation_probe_commit(s, err);
     if (d->phase != PHASE_SERVING || !txn_will_write(s->txn))
         return ST_OK;
     ASSERT(d->grant.may_write); /* F20 */

@@ -37,7 +37,6 @@ struct delegation {
     /* The gateway. */
     struct delegation_offer offer;
     uint64_t key; /* of the hint */
-    struct delegation_hint hint;
     node_id target;
     uint64_t first_made; /* of the batch */
     bool has_several_statements;
@@ -99,9 +98,12 @@ bool delegation_defer_commit(struct session *s);
 
 /* delegation_probe.c */
 void delegation_begin_probe(struct session *s, const struct stmt *stmt);
-/* Stops the probe if its batch can go to that leader. Otherwise the batch runs on here. */
-enum status delegation_end_probe(struct session *s, struct txn_leader at,
-                                 struct err *err) MRD_CHECKED;
+/* The probe has reached a request to that leader, nextval() or its commit. These stop it if its
+ * batch is to go to another node. Otherwise the batch runs on here. */
+enum status delegation_probe_call(struct session *s, struct txn_leader at,
+                                  struct err *err) MRD_CHECKED;
+enum status delegation_probe_nextval(struct session *s, struct err *err) MRD_CHECKED;
+enum status delegation_probe_commit(struct session *s, struct err *err) MRD_CHECKED;
 
 /* delegation_proxy.c */
 void delegation_take_state(struct session *s, struct bytes state);

@@ -27,8 +27,6 @@ static bool is_forced(const struct session *s)
 void delegation_offer(struct session *s, const struct delegation_offer *offer)
 {
     ASSERT(s->state == SESSION_IDLE && s->txn == NULL);
-    if (!version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DELEGATION))
-        return;
     if (s->delegation == NULL)
         delegation_init(s);
     ASSERT(s->delegation->phase == PHASE_IDLE);
@@ -42,9 +40,7 @@ void delegation_begin_probe(struct session *s, const struct stmt *stmt)
     struct delegation *d = s->delegation;
 
     d->key = stmt->fingerprint ^ s->database * mix;
-    d->hint = delegation_hint_get(d->offer.hints, d->key);
-    d->phase = is_forced(s) || d->hint.score >= (d->offer.is_pipeline ? 0 : 1) ? PHASE_PROBING
-                                                                               : PHASE_COUNTING;
+    d->phase = PHASE_PROBING;
     d->has_several_statements = s->batch.several;
     d->n_unportable = n_unportable;
     d->tally = (struct call_tally){0};
@@ -65,7 +61,9 @@ void delegation_finish(struct session *s)
     if (d == NULL)
         return;
     ASSERT(d->phase != PHASE_FOUND);
-    if (d->phase == PHASE_COUNTING && !*d->offer.is_seen) /* a proxy returns no long result */
+    /* A proxy could not return a result that was long enough to be sent in parts. */
+    if (d->phase == PHASE_COUNTING && d->tally.n_calls > 0 &&
+        d->offer.count_transactions(d->offer.arg) > 0)
         delegation_hint_ran_here(d->offer.hints, d->key, &d->tally);
     go_idle(d, 0);
 }
@@ -119,17 +117,31 @@ static bool has_run_long(const struct session *s)
     return mono_now() - s->stats.start_mono > PROBE_MAX_MS * (int64_t)NS_PER_MS;
 }
 
-enum status delegation_end_probe(struct session *s, struct txn_leader at, struct err *err)
+static struct delegation_hint hint_of(const struct session *s)
+{
+    return delegation_hint_get(s->delegation->offer.hints, s->delegation->key);
+}
+
+/* Returns whether the batch is closed, and likely to gain on another node. */
+static bool is_wanted(const struct session *s)
+{
+    const struct delegation_offer *offer = &s->delegation->offer;
+    const unsigned n = offer->count_transactions(offer->arg);
+
+    return n > 0 && (is_forced(s) || hint_of(s).score >= (n > 1 ? 0 : 1)) &&
+           version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DELEGATION);
+}
+
+static enum status end_probe(struct session *s, struct txn_leader at, struct err *err)
 {
     struct delegation *d = s->delegation;
     struct txn_space *space = s->db->opts.space;
+    const group_id usual = hint_of(s).tablet;
 
-    ASSERT(d->phase == PHASE_PROBING);
-    d->phase = PHASE_COUNTING;
     if (at.node == 0 && is_forced(s))
         at = txn_locate_tablet(space, TXN_CATALOG_GROUP);
     if (at.node == 0 || (!is_forced(s) && (at.node == txn_node(space) || has_run_long(s))) ||
-        *d->offer.is_seen || s->batch.kept || s->txn == NULL || n_unportable != d->n_unportable ||
+        s->batch.kept || s->txn == NULL || n_unportable != d->n_unportable ||
         is_tied_to_gateway(s) || !residencies_admit(s, at.node) ||
         txn_new_id(space, &d->grant.id, NULL) != ST_OK)
         return ST_OK;
@@ -137,10 +149,35 @@ enum status delegation_end_probe(struct session *s, struct txn_leader at, struct
     d->target = at.node;
     d->grant.may_write = s->mode == TXN_READ_WRITE;
     d->grant.homes =
-        (struct txn_homes){{at.tablet, d->hint.tablet != at.tablet ? d->hint.tablet : 0}};
+        (struct txn_homes){{at.tablet, usual != at.tablet ? usual : 0}};
     d->catalog = s->catalog->version;
     d->first_made = s->batch.first_made;
     return delegation_stop(s, err);
+}
+
+static void stop_probing(struct session *s)
+{
+    ASSERT(s->delegation->phase == PHASE_PROBING);
+    s->delegation->phase = PHASE_COUNTING;
+}
+
+enum status delegation_probe_call(struct session *s, struct txn_leader at, struct err *err)
+{
+    stop_probing(s);
+    return is_wanted(s) ? end_probe(s, at, err) : ST_OK;
+}
+
+enum status delegation_probe_nextval(struct session *s, struct err *err)
+{
+    return delegation_probe_call(s, txn_locate_tablet(s->db->opts.space, hint_of(s).tablet), err);
+}
+
+enum status delegation_probe_commit(struct session *s, struct err *err)
+{
+    stop_probing(s);
+    return (txn_will_write(s->txn) || is_forced(s)) && is_wanted(s)
+               ? end_probe(s, txn_locate_writes(s->txn), err)
+               : ST_OK;
 }
 
 node_id delegation_found(struct session *s, struct delegation_grant *out)

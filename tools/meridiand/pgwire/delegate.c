@@ -5,19 +5,21 @@
 #include "tools/meridiand/pgwire/pipeline.h"
 #include "tools/meridiand/pgwire/remote_batch.h"
 
+static unsigned count_transactions(void *conn)
+{
+    const struct conn *c = conn;
+
+    return c->w.held && !c->seen ? closed_batch_find(wire_held(&c->w)).n_transactions : 0;
+}
+
 void delegate_offer(struct conn *c)
 {
-    struct closed_batch batch;
-
     /* T50: a commit on another node could not be undone if an earlier one fails. */
-    if (!c->w.held || c->outbox != NULL || pipeline_is_busy(c))
-        return;
-    batch = closed_batch_find(wire_held(&c->w));
-    if (batch.n_transactions == 0)
+    if (c->outbox != NULL || pipeline_is_busy(c))
         return;
     c->has_offered = true;
-    delegation_offer(c->s, &(struct delegation_offer){&c->f->opts.delegations->hints, &c->seen,
-                                                      batch.n_transactions > 1});
+    delegation_offer(
+        c->s, &(struct delegation_offer){&c->f->opts.delegations->hints, count_transactions, c});
 }
 
 /* The client may bind the unnamed statement again, so this session needs it too. */
