@@ -84,6 +84,7 @@ bool delegation_serve(struct session *s, const struct delegation_grant *grant, s
  * if session_leaves(), session_settle() commits it, at the home in *out_home. */
 bool delegation_may_answer(struct session *s, group_id *out_home);
 void delegation_clear_cancel(struct session *s);
+bool delegation_waits_for_lock(const struct session *s); /* on any thread */
 /* The gateway will run the last transaction itself, so its error does not count. */
 void delegation_give_up(struct session *s);
 /* Ends the batch. The caller fills in n_transactions and duration_ns. */

@@ -199,6 +199,11 @@ void delegation_clear_cancel(struct session *s)
     __atomic_store_n(&s->cancel, false, __ATOMIC_RELAXED);
 }
 
+bool delegation_waits_for_lock(const struct session *s)
+{
+    return wait_state_get(&s->stats.wait) == WAIT_LOCK;
+}
+
 bool delegation_serve(struct session *s, const struct delegation_grant *grant, struct bytes state,
                       struct bytes statements)
 {

@@ -325,6 +325,30 @@ def case_cancel():
     check(admin.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
 
 
+def case_terminate():
+    """A pool must not take the connection for a healthy one."""
+    reset()
+    c = Client()
+    holder, pid = blocked(c)
+    admin.run(f"SELECT pg_terminate_backend({pid})")
+    last = c.file.read()
+    check((last[:1], len(last)), (b"E", 1 + struct.unpack("!I", last[1:5])[0]))
+    check([fields_of(last[5:])[field] for field in (b"S", b"C")], ["FATAL", "57P01"])
+    holder.run("COMMIT")
+
+
+def case_slow_pipeline():
+    """Replies come before the last transaction can end, although none waits for a lock."""
+    reset(function("f()", "WHILE NOT EXISTS (SELECT FROM e) LOOP PERFORM pg_sleep(0.01); END LOOP;"
+                          "RETURN 1"))
+    c = Client()
+    c.run("SET default_transaction_isolation = 'read committed'")
+    batch = b"".join(parse(text) + run() + SYNC for text in (BUMP + " RETURNING v", "SELECT f()"))
+    check(ran("there", lambda: c.results(batch)), ["11"])
+    admin.run("INSERT INTO e VALUES (1)")
+    check(outline(c.replies()), ["1"])
+
+
 def case_waiting_pipeline():
     """The first reply comes while the second transaction waits, which cannot catch its recall."""
     reset(function("f()", "UPDATE t SET v = 0 WHERE k = 2; RETURN 1;"

@@ -45,7 +45,7 @@ static enum status check_rest(struct conn *c, const struct batch_result *r, node
                       "the result of the transaction was lost with node %u", node);
         return err_detail(err, "The transaction may have committed.");
     }
-    if (r->rest == REST_NOT_BEGUN)
+    if (r->rest == REST_NOT_BEGUN || frontend_ends(c)) /* the connection then ends with FATAL */
         return ST_OK;
     if (delegation_is_cancelled(c->s))
         return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,

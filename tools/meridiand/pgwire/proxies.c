@@ -9,7 +9,7 @@
 #include "tools/meridiand/pgwire/delegations_int.h"
 #include "txn/core/idmap.h"
 
-enum { WATCH_MS = 100, IDLE_MS = 10000, FULL_PAUSE_MS = 1000 };
+enum { WATCH_MS = 100, IDLE_MS = 10000, FULL_PAUSE_MS = 1000, BLOCKED_MS = 200 };
 
 static struct proxy **bucket_of(struct delegations *d, uint32_t pid)
 {
@@ -236,12 +236,16 @@ static void take_batch_locked(struct delegations *d, struct proxy *p, struct del
     waker_call(&p->waker);
 }
 
-/* F25: what a transaction waits for may itself wait for the replies of those before it. */
+/* F25: what a transaction waits for may itself wait for the replies of those before it. One that
+ * computes gets longer, since its work would be lost. */
 static bool holds_back_replies(const struct proxy *p)
 {
     const int64_t answered = p->answered_mono;
 
-    return answered != 0 && p->heard_mono - answered >= DELEGATION_POKE_MS * (int64_t)NS_PER_MS / 2;
+    return answered != 0 &&
+           p->heard_mono - answered >=
+               (delegation_waits_for_lock(p->conn.s) ? BLOCKED_MS : DELEGATION_HOLD_MS) *
+                   (int64_t)NS_PER_MS;
 }
 
 static void take_poke_locked(struct proxy *p, struct delegation_msg *msg)

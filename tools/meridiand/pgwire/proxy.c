@@ -10,6 +10,7 @@
 
 struct proxy_run {
     struct delegation_grant grant;
+    int64_t start_mono;
     enum delegation_verdict verdict;
     struct buf out; /* the replies so far */
     struct progress done, next;
@@ -227,6 +228,7 @@ bool proxy_end_transaction(struct proxy *p)
     struct proxy_run *r = p->run;
     struct conn *c = &p->conn;
     group_id home;
+    int64_t now;
 
     r->must_return |= p->is_recalled; /* the statement may have begun after the cancellation */
     if (r->must_return || c->seen || !delegation_may_answer(c->s, &home))
@@ -242,11 +244,12 @@ bool proxy_end_transaction(struct proxy *p)
     r->verdict = session_leaves(c->s) ? commit(p, home) : settle_all(p);
     if (r->verdict != VERDICT_NOT_BEGUN)
         return false;
-    p->answered_mono = mono_now();
+    p->answered_mono = now = mono_now();
     c->complete_end = 0;
     wire_hold(&c->w);
     /* After an error, later messages may use a statement whose Parse was skipped. */
-    return !r->has_failed && !p->is_cancelled && r->out.len < WIRE_HOLD_MAX;
+    return !r->has_failed && !p->is_cancelled && r->out.len < WIRE_HOLD_MAX &&
+ now - r->start_mono < DELEGATION_HOLD_MS * (int64_t)NS_PER_MS;
 }
 
 /* A batch */
@@ -283,10 +286,10 @@ static void end_messages(struct proxy *p)
     struct proxy_run *r = p->run;
     enum delegation_verdict verdict;
 
+    p->answered_mono = 0; /* nothing is left to recall, and the session may be closed */
     session_drop_unproposed(p->conn.s);
     if (r->in_flight.n == 0)
         return;
-    p->answered_mono = 0;
     if (r->verdict != VERDICT_NOT_BEGUN)
         session_failed(p->conn.s);
     verdict = settle_in_flight(p);
@@ -336,9 +339,8 @@ void proxy_put_refusal(struct buf *out_result)
 
 void proxy_run_batch(struct proxy *p, struct buf *out_result)
 {
-    struct proxy_run r = {.grant.id = p->batch, .verdict = VERDICT_GIVEN_UP};
+    struct proxy_run r = {.grant.id = p->batch, .start_mono = mono_now(), .verdict = VERDICT_GIVEN_UP};
     struct rd in = rd_of(buf_bytes(&p->request));
-    const int64_t start = mono_now();
     struct bytes identity, state, statements, messages;
     struct delegation_report report;
 
@@ -360,7 +362,7 @@ void proxy_run_batch(struct proxy *p, struct buf *out_result)
         run_messages(p, (size_t)(messages.ptr - p->request.ptr), messages.len);
     report = delegation_end_batch(p->conn.s);
     report.is_unsuited |= p->conn.seen;
-    report.duration_ns = mono_now() - start;
+    report.duration_ns = mono_now() - r.start_mono;
     put_result(&r, &report, out_result);
     if (r.verdict != VERDICT_NOT_BEGUN) {
         if ((!p->is_cancelled || p->is_recalled) && (r.must_return || r.n_notices > 0))
