@@ -1,4 +1,5 @@
 /* The options of sql-sim. Each run has a child process, so that a crash is a finding. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -19,18 +20,19 @@ struct arguments {
     bool traces;
 };
 
+/* It avoids stdio, whose allocations would give the next child another heap. */
 static bool is_asleep(pid_t child)
 {
-    char path[32], state = 'R';
-    FILE *file;
+    char path[32], stat[128] = "";
+    const char *name_end;
+    int fd;
 
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)child);
-    if ((file = fopen(path, "r")) == NULL)
+    if ((fd = open(path, O_RDONLY)) < 0)
         return false;
-    if (fscanf(file, "%*s (%*[^)]) %c", &state) != 1)
-        state = 'R';
-    (void)fclose(file); /* it was only read */
-    return state == 'S';
+    name_end = read(fd, stat, sizeof stat - 1) > 0 ? strrchr(stat, ')') : NULL;
+    (void)close(fd); /* it was only read */
+    return name_end != NULL && strncmp(name_end, ") S", 3) == 0;
 }
 
 /* Waits until the child prints or ends. Returns false if it sleeps in the kernel instead: it has
