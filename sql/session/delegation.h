@@ -3,7 +3,7 @@
  *
  * At the gateway the batch's first statement is a probe, which ends before its first request would
  * leave. The frontend then sends the batch to a proxy, which is a copy of the session on that node.
- * docs/internals/delegation.md has the protocol and the invariants F19 to F26.
+ * docs/internals/delegation.md has the protocol and the invariants F19 to F27.
  *
  * Thread: the session's.
  */

@@ -52,9 +52,12 @@ void delegation_hint_ran_there(struct delegation_hints *h, uint64_t key,
 {
     struct delegation_hint hint = delegation_hint_get(h, key);
 
-    if (r->n_transactions == 0 && !r->is_unsuited)
+    if (r->n_transactions == 0 && !r->is_unsuited && !r->has_strayed)
         return;
-    if (r->n_transactions == 0 || r->duration_ns / r->n_transactions > LONG_MS * (int64_t)NS_PER_MS)
+    if (r->has_strayed)
+        hint.score = -SCATTERED_PAUSE;
+    else if (r->n_transactions == 0 ||
+             r->duration_ns / r->n_transactions > LONG_MS * (int64_t)NS_PER_MS)
         hint.score = -UNSUITED_PAUSE;
     else if (2 * r->n_calls > r->n_transactions + 1)
         hint.score = hint.score >= 2 ? hint.score - 2 : -SCATTERED_PAUSE;

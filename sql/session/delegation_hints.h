@@ -35,6 +35,7 @@ struct delegation_report {
     unsigned n_calls;
     group_id tablet;  /* of its first commit, or else of its first request; or 0 */
     bool is_unsuited; /* it needed its own session, or its reply was too long */
+    bool has_strayed; /* it was given up because it needed other nodes */
     int64_t duration_ns;
 };
 

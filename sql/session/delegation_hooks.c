@@ -13,6 +13,7 @@
 
 /* Outcomes are kept for a minute (T16), and the gateway needs time to ask for one. */
 enum { ID_MAX_AGE_S = 30 };
+enum { FREE_CALLS = 2 /* that a proxy may make for rows on other nodes */ };
 
 /* Requests for system tables belong to other transactions of the thread, such as a sequence's. */
 static bool is_for_rows(struct bytes key)
@@ -20,6 +21,17 @@ static bool is_for_rows(struct bytes key)
     struct rd in = rd_of(key);
 
     return key.len == 0 || key_get_id(&in) == CATALOG_USER_DATABASE;
+}
+
+/* F27: returns whether a proxy would lose more by the call than its batch has gained. A later
+ * transaction that begins at the gateway's tablets has gained nothing. */
+static bool strays(const struct session *s, const struct watched_call *call)
+{
+    const struct delegation *d = s->delegation;
+
+    return *delegation_mode_of(s) != DELEGATION_FORCED && !MUTATED(proxy_strays) &&
+           (d->tally.n_calls >= FREE_CALLS + d->n_answered / 2 ||
+            (d->n_answered > 0 && call->node == d->grant.id.gateway));
 }
 
 static enum status before_call(void *session, const struct watched_call *call, struct err *err)
@@ -32,7 +44,11 @@ static enum status before_call(void *session, const struct watched_call *call, s
     if (call->may_stop && call->tablet != 0 && d->phase == PHASE_PROBING &&
         delegation_probe_call(s, (struct txn_leader){call->tablet, call->node}, err) != ST_OK)
         return err->st;
-    if (call->may_stop && d->phase == PHASE_FOUND)
+    if (call->may_stop && d->phase == PHASE_SERVING && strays(s, call)) {
+        d->phase = PHASE_REFUSING;
+        d->has_strayed = true;
+    }
+    if (call->may_stop && delegation_has_stopped(s))
         return delegation_stop(s, err);
     if (d->tally.n_calls++ == 0)
         d->first_node = call->node;

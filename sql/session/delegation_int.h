@@ -48,8 +48,10 @@ struct delegation {
     } admitted[ADMITTED_NODES]; /* recent answers of the residencies */
 
     /* The proxy. */
-    bool may_hide_writes;      /* the client knows all names through which a query can write */
-    bool is_unsuited;          /* as in struct delegation_report */
+    bool may_hide_writes; /* the client knows all names through which a query can write */
+    bool is_unsuited;     /* as in struct delegation_report, like the next */
+    bool has_strayed;
+    unsigned n_answered;       /* transactions of the batch */
     unsigned n_commits;        /* that have been given an id */
     group_id home, first_home; /* of the last of them, and of the first */
     struct buf settings;       /* as they were exported when it was opened */

@@ -39,7 +39,8 @@ void delegation_begin_probe(struct session *s, const struct stmt *stmt)
     const uint64_t mix = 0x9e3779b97f4a7c15;
     struct delegation *d = s->delegation;
 
-    d->key = stmt->fingerprint ^ s->database * mix;
+    /* A statement by itself says little about the transactions that it begins. */
+    d->key = stmt->fingerprint ^ (2 * (uint64_t)s->database + s->batch.several) * mix;
     d->phase = PHASE_PROBING;
     d->has_several_statements = s->batch.several;
     d->n_unportable = n_unportable;
@@ -148,8 +149,7 @@ static enum status end_probe(struct session *s, struct txn_leader at, struct err
     d->phase = PHASE_FOUND;
     d->target = at.node;
     d->grant.may_write = s->mode == TXN_READ_WRITE;
-    d->grant.homes =
-        (struct txn_homes){{at.tablet, usual != at.tablet ? usual : 0}};
+    d->grant.homes = (struct txn_homes){{at.tablet, usual != at.tablet ? usual : 0}};
     d->catalog = s->catalog->version;
     d->first_made = s->batch.first_made;
     return delegation_stop(s, err);

@@ -214,7 +214,7 @@ bool delegation_serve(struct session *s, const struct delegation_grant *grant, s
     ASSERT(d->phase == PHASE_SERVING && s->txn == NULL);
     delegation_clear_cancel(s);
     d->grant = *grant;
-    d->n_commits = 0;
+    d->n_commits = d->n_answered = 0;
     d->first_home = 0;
     d->n_unportable = n_unportable;
     d->tally = (struct call_tally){0};
@@ -258,6 +258,7 @@ bool delegation_may_answer(struct session *s, group_id *out_home)
         return false;
     d->is_unsuited = n_unportable != d->n_unportable || has_changed_settings(s);
     *out_home = d->home;
+    d->n_answered++;
     return !d->is_unsuited;
 }
 
@@ -274,5 +275,6 @@ struct delegation_report delegation_end_batch(struct session *s)
     return (struct delegation_report){.n_calls = d->tally.n_calls,
                                       .tablet =
                                           d->first_home != 0 ? d->first_home : d->tally.tablet,
-                                      .is_unsuited = d->is_unsuited};
+                                      .is_unsuited = d->is_unsuited,
+                                      .has_strayed = d->has_strayed};
 }

@@ -19,7 +19,7 @@ enum {
     DELEGATION_BUCKETS = 256,
     DELEGATION_SILENT_NODES = 16,
     DELEGATION_POKE_MS = 400,
-    DELEGATION_HOLD_MS = 1000, /* F25 */
+    DELEGATION_HOLD_MS = 1000,   /* F25 */
     DELEGATION_SILENCE_MS = 3000 /* plus two round trips, until a gateway counts as lost */
 };
 

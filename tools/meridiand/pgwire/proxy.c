@@ -249,7 +249,7 @@ bool proxy_end_transaction(struct proxy *p)
     wire_hold(&c->w);
     /* After an error, later messages may use a statement whose Parse was skipped. */
     return !r->has_failed && !p->is_cancelled && r->out.len < WIRE_HOLD_MAX &&
- now - r->start_mono < DELEGATION_HOLD_MS * (int64_t)NS_PER_MS;
+           now - r->start_mono < DELEGATION_HOLD_MS * (int64_t)NS_PER_MS;
 }
 
 /* A batch */
@@ -326,6 +326,7 @@ static void put_result(const struct proxy_run *r, const struct delegation_report
     buf_put_varint(out, report->n_calls);
     buf_put_varint(out, report->tablet);
     buf_put_u8(out, report->is_unsuited);
+    buf_put_u8(out, report->has_strayed);
     buf_put_varint(out, (uint64_t)report->duration_ns);
     progress_put(out, &r->done);
 }
@@ -339,7 +340,8 @@ void proxy_put_refusal(struct buf *out_result)
 
 void proxy_run_batch(struct proxy *p, struct buf *out_result)
 {
-    struct proxy_run r = {.grant.id = p->batch, .start_mono = mono_now(), .verdict = VERDICT_GIVEN_UP};
+    struct proxy_run r = {
+        .grant.id = p->batch, .start_mono = mono_now(), .verdict = VERDICT_GIVEN_UP};
     struct rd in = rd_of(buf_bytes(&p->request));
     struct bytes identity, state, statements, messages;
     struct delegation_report report;

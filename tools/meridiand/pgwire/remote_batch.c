@@ -151,6 +151,7 @@ static void take_result_locked(struct remote_batch *b, struct rd *in, struct pro
     report.n_calls = (unsigned)rd_varint(in);
     report.tablet = rd_varint(in);
     report.is_unsuited = rd_u8(in) != 0;
+    report.has_strayed = rd_u8(in) != 0;
     report.duration_ns = (int64_t)rd_varint(in);
     progress_get(in, p);
     if (in->bad || verdict == 0 || verdict > VERDICT_IN_DOUBT || !fits(b, p, out.len))
