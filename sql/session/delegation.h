@@ -20,6 +20,7 @@ struct delegation_grant {
     struct txn_id id; /* of the batch; see delegation_commit_id() */
     bool may_write;
     struct txn_homes homes; /* where the gateway looks for a commit that it has not heard of */
+    int64_t round_trip_ns;  /* to the gateway, as the proxy's node has measured it */
 };
 
 /* Returns the id of the batch's commit number n, counted from 0. */

@@ -74,6 +74,12 @@ static inline int64_t delegation_spent_ns(const struct session *s)
     return s->delegation != NULL ? s->delegation->spent_ns : 0;
 }
 
+/* Returns what the client waits for besides the session's own time. */
+static inline int64_t delegation_trip_ns(const struct session *s)
+{
+    return delegation_is_proxy(s) ? s->delegation->grant.round_trip_ns : 0;
+}
+
 /* delegation_hooks.c */
 void delegation_init(struct session *s);
 void delegation_close(struct session *s);

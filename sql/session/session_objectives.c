@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/reason.h"
+#include "sql/session/delegation_int.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 
@@ -103,8 +104,7 @@ static void count(struct session *s, enum objective_coverage coverage, int64_t d
 {
     if (coverage == COVERS_NOTHING)
         return;
-    if (coverage != COVERS_BOTH)
-        duration_ns = -1;
+    duration_ns = coverage == COVERS_BOTH ? duration_ns + delegation_trip_ns(s) : -1;
     if (st != ST_OK)
         count_failure(s, duration_ns,
                       cluster_wait_ns(&thread_time) - cluster_wait_ns(&s->stats.before), st, err);

@@ -463,6 +463,16 @@ def case_duplicates():
         expect(c, "there", "UPDATE t SET v = v + 1 WHERE k = 9 RETURNING v", [str(value)])
 
 
+def case_objective():
+    """The gateway's messages are delayed by more than the objective allows."""
+    reset("CREATE ROLE hasty LOGIN; GRANT ALL ON t TO hasty;"
+          "ALTER ROLE hasty SET objective.latency = '300ms'")
+    leader = Client("off", LEADER)
+    c = Client(user="hasty")
+    wait("a slow statement", lambda: ran("there", lambda: c.run("TABLE t")) and leader.run(
+        "SELECT 1 FROM meridian.objectives WHERE name = 'hasty' AND budget_left_percent < 100"))
+
+
 def case_old_version():
     reset()
     expect(Client(), "here", BUMP, [])

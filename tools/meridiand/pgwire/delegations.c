@@ -85,11 +85,16 @@ void delegation_send(struct delegations *d, node_id to, struct buf *message_take
     buf_fini(message_take);
 }
 
+int64_t delegation_round_trip_ns(struct delegations *d, node_id peer)
+{
+    const int64_t rtt = rpc_peer_rtt_ns(d->rpc, peer);
+
+    return rtt > 0 ? rtt : 0;
+}
+
 int64_t delegation_wait_ns(struct delegations *d, node_id peer, int ms)
 {
-    int64_t rtt = rpc_peer_rtt_ns(d->rpc, peer);
-
-    return ms * (int64_t)NS_PER_MS + (rtt > 0 ? 2 * rtt : 0);
+    return ms * (int64_t)NS_PER_MS + 2 * delegation_round_trip_ns(d, peer);
 }
 
 void progress_put(struct buf *out, const struct progress *p)

@@ -120,6 +120,7 @@ struct delegations {
 void delegation_begin_message(struct buf *out, enum delegation_message kind, struct txn_id batch,
                               uint32_t pid);
 void delegation_send(struct delegations *d, node_id to, struct buf *message_take);
+int64_t delegation_round_trip_ns(struct delegations *d, node_id peer); /* 0 if it is unknown */
 /* Returns so many milliseconds and two round trips to the peer. */
 int64_t delegation_wait_ns(struct delegations *d, node_id peer, int ms);
 void progress_put(struct buf *out, const struct progress *p);

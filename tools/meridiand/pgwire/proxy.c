@@ -347,6 +347,7 @@ void proxy_run_batch(struct proxy *p, struct buf *out_result)
     struct delegation_report report;
 
     in.bad |= !bytes_eq(rd_bytes(&in), bytes_str(p->all->build));
+    r.grant.round_trip_ns = delegation_round_trip_ns(p->all, p->gateway);
     r.grant.may_write = rd_u8(&in) != 0;
     for (size_t i = 0; i < TXN_HOMES; i++)
         r.grant.homes.tablets[i] = rd_varint(&in);
