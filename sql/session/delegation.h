@@ -29,6 +29,13 @@ static inline struct txn_id delegation_commit_id(const struct delegation_grant *
     return (struct txn_id){g->id.start - n, g->id.gateway, g->id.counter};
 }
 
+/* What a query for the outcome of a proxy's commit needs. */
+struct delegated_commit {
+    struct txn_id
+        id; /* differs from delegation_commit_id() only in its start, if that is too old */
+    group_id home;
+};
+
 /* The gateway */
 
 /* Returns the same object for the life of the session. */
@@ -82,8 +89,8 @@ struct session *delegation_open_proxy(struct sql_database *db, struct bytes iden
 bool delegation_serve(struct session *s, const struct delegation_grant *grant, struct bytes state,
                       struct bytes statements);
 /* Call it before each ReadyForQuery. Returns false if the transaction must be given up. Otherwise,
- * if session_leaves(), session_settle() commits it, at the home in *out_home. */
-bool delegation_may_answer(struct session *s, group_id *out_home);
+ * if session_leaves(), *out describes the commit that session_settle() will make. */
+bool delegation_may_answer(struct session *s, struct delegated_commit *out);
 void delegation_clear_cancel(struct session *s);
 bool delegation_waits_for_lock(const struct session *s); /* on any thread */
 /* The gateway will run the last transaction itself, so its error does not count. */

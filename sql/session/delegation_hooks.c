@@ -11,8 +11,9 @@
 #include "txn/admin/shown.h"
 #include "txn/commit/commit_hook.h"
 
-/* Outcomes are kept for a minute (T16), and the gateway needs time to ask for one. */
-enum { ID_MAX_AGE_S = 30 };
+/* Outcomes are kept for a minute after the start of their id (T16), and the gateway needs time to
+ * ask for one. A new id costs a round trip, which matters little to so slow a transaction. */
+enum { ID_MAX_AGE_S = 2 };
 enum { FREE_CALLS = 2 /* that a proxy may make for rows on other nodes */ };
 
 /* Requests for system tables belong to other transactions of the thread, such as a sequence's. */
@@ -176,6 +177,7 @@ enum status delegation_before_nextval(struct session *s, const struct object *se
 enum status delegation_before_commit(struct session *s, struct err *err)
 {
     struct delegation *d = s->delegation;
+    tstamp now;
     enum status st;
 
     TRY(check_portable(s, err));
@@ -184,11 +186,12 @@ enum status delegation_before_commit(struct session *s, struct err *err)
     if (d->phase != PHASE_SERVING || !txn_will_write(s->txn))
         return ST_OK;
     ASSERT(d->grant.may_write); /* F20 */
-    if (txn_now(s->db->opts.space) - d->grant.id.start > ID_MAX_AGE_S * (int64_t)NS_PER_S)
-        return delegation_keep_here(s, err);
+    now = txn_now(s->db->opts.space);
+    d->commit.id = delegation_commit_id(&d->grant, d->n_commits);
+    if (now - d->commit.id.start > ID_MAX_AGE_S * (int64_t)NS_PER_S)
+        d->commit.id.start = now;
     session_limit_waits(s);
-    st = txn_adopt_id(s->txn, delegation_commit_id(&d->grant, d->n_commits), &d->grant.homes,
-                      &d->home, err);
+    st = txn_adopt_id(s->txn, d->commit.id, &d->grant.homes, &d->commit.home, err);
     st = session_check_timeout(s, st, err);
 out:
     return st;
@@ -203,7 +206,7 @@ bool delegation_defer_commit(struct session *s)
     ASSERT(d->phase == PHASE_SERVING);
     ASSERT(s->left_commit.txn == NULL);
     if (d->n_commits++ == 0)
-        d->first_home = d->home;
+        d->first_home = d->commit.home;
     /* The session goes on, and can no longer tell whether a schema change affects the commit. */
     txn_on_schema(s->txn, NULL, NULL);
     txn_before_commit(s->txn, NULL);

@@ -51,10 +51,11 @@ struct delegation {
     bool may_hide_writes; /* the client knows all names through which a query can write */
     bool is_unsuited;     /* as in struct delegation_report, like the next */
     bool has_strayed;
-    unsigned n_answered;       /* transactions of the batch */
-    unsigned n_commits;        /* that have been given an id */
-    group_id home, first_home; /* of the last of them, and of the first */
-    struct buf settings;       /* as they were exported when it was opened */
+    unsigned n_answered;            /* transactions of the batch */
+    unsigned n_commits;             /* that have been given an id */
+    struct delegated_commit commit; /* the last of them */
+    group_id first_home;
+    struct buf settings; /* as they were exported when it was opened */
     uint64_t settings_version;
 };
 

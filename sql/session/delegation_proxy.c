@@ -248,7 +248,7 @@ static bool has_changed_settings(struct session *s)
     return is_changed;
 }
 
-bool delegation_may_answer(struct session *s, group_id *out_home)
+bool delegation_may_answer(struct session *s, struct delegated_commit *out)
 {
     struct delegation *d = s->delegation;
 
@@ -257,7 +257,7 @@ bool delegation_may_answer(struct session *s, group_id *out_home)
         (s->who.by->version != d->catalog && !MUTATED(proxy_takes_any_catalog)))
         return false;
     d->is_unsuited = n_unportable != d->n_unportable || has_changed_settings(s);
-    *out_home = d->home;
+    *out = d->commit;
     d->n_answered++;
     return !d->is_unsuited;
 }

@@ -494,6 +494,11 @@ proc cluster::add_spare_gateway {via} {
     set s(spare) $i
 }
 
+# Makes later sessions run all statements at their gateways, for tests of the requests that they send.
+proc cluster::forbid_delegation {} {
+    sql [wait_writable] {ALTER ROLE ALL SET delegation = off}
+}
+
 # Returns how many batches the spare gateway has delegated, and how many of them came back.
 proc cluster::delegated {} {
     variable s

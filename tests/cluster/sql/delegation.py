@@ -272,8 +272,9 @@ def case_automatic():
     before = counts()
     check(c.results(b"".join(run("get", k) + SYNC for k in (1, 2, 3)), 3), ["1", "2", "3"])
     check(counts(), [before[0] + 1, before[1]])
-    expect(c, "returned", update + "; SET app.x = 1", [])
-    expect(c, "here", update, [])
+    for place, rest in [("here", "SELECT"), ("returned", "SET app.x = 1"), ("here", "SELECT")]:
+        ran(place, lambda: c.run(f"{update}; {rest}"), rest)
+    expect(c, "there", update, [])
     plans = [c.run("EXPLAIN ANALYZE " + BUMP) for _ in range(2)]
     check(["Delegated To: node 1" in plan for plan in plans], [False, True])
 
@@ -285,6 +286,24 @@ def case_long_results():
     for _ in range(3):
         expect(c, "here", "UPDATE t SET v = -v WHERE k = 3 RETURNING repeat('x', 70000)",
                ["x" * 70000])
+
+
+def case_long_transaction():
+    """It commits under a new id."""
+    reset()
+    expect(Client(), "there", f"{BUMP}; DO $$ BEGIN PERFORM pg_sleep(2.5); END $$", [])
+    check(admin.run("SELECT v FROM t WHERE k = 1"), ["11"])
+
+
+def case_early_notice():
+    """The routine ends only once the client has its notice."""
+    reset(function("f()", f"{BUMP}; WHILE NOT EXISTS (SELECT FROM e) LOOP "
+                          "RAISE NOTICE 'waiting'; PERFORM pg_sleep(0.1); END LOOP; RETURN 1"))
+    c = Client()
+    c.run("SET default_transaction_isolation = 'read committed'")
+    ran("returned", lambda: c.socket.sendall(query("SELECT f()")) or c.file.peek(1))
+    admin.run("INSERT INTO e VALUES (1)")
+    check(outline(c.replies()), ["1"])
 
 
 def case_several_timeouts():
@@ -394,6 +413,19 @@ def case_orphan():
     holder.run("COMMIT")
     check(outline(c.replies()), [])
     check(admin.run("SELECT v FROM t WHERE k <= 2 ORDER BY k"), ["11", "0"])
+
+
+def case_orphaned_commit():
+    """The proxy gets its lock when the gateway has missed two pokes, and is not recalled yet."""
+    reset()
+    c, leader = Client(), Client("off", LEADER)
+    holder, _ = blocked(c)
+    with frozen():
+        time.sleep(1)
+        holder.run("COMMIT")
+        check(leader.run("SELECT v FROM t WHERE k = 1 FOR UPDATE"), ["10"])
+    check(outline(c.replies()), [])
+    check(admin.run("SELECT v FROM t WHERE k = 1"), ["11"])
 
 
 def case_silent():

@@ -128,6 +128,8 @@ bool conn_flush(struct conn *c)
     c->complete_end = 0;
     c->error_waits = false;
     c->seen = true;
+    if (c->proxy != NULL)
+        proxy_refuse_output(c->proxy);
     if (pipeline_is_busy(c) && !c->f->opts.backend->await_overlapping(c->s)) {
         buf_reset(&c->w.out); /* F10: the batch will run again */
         return true;

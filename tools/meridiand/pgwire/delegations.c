@@ -85,6 +85,11 @@ void delegation_send(struct delegations *d, node_id to, struct buf *message_take
     buf_fini(message_take);
 }
 
+bool delegation_is_connected(struct delegations *d, node_id peer)
+{
+    return peer == rpc_self(d->rpc) || rpc_peer_up(d->rpc, peer);
+}
+
 int64_t delegation_round_trip_ns(struct delegations *d, node_id peer)
 {
     const int64_t rtt = rpc_peer_rtt_ns(d->rpc, peer);

@@ -73,14 +73,14 @@ struct proxy {
 
     /* Guarded by all->mu, as are changes of conn.s. */
     struct proxy *next;
-    struct txn_id newest;   /* of the batches that it was sent */
-    struct txn_id batch;    /* that it runs; start 0: it is idle */
-    struct buf request;     /* of that batch; constant meanwhile */
-    struct txn_id answered; /* the last batch that it has run */
-    struct buf result;      /* of that batch, for a gateway that has missed it */
-    int64_t heard_mono;     /* when it last had a message, or became idle */
-    unsigned n_approved;    /* notices that the gateway has confirmed */
-    bool is_retired;        /* it is in no bucket, and its thread ends */
+    struct txn_id newest;       /* of the batches that it was sent */
+    struct txn_id batch;        /* that it runs; start 0: it is idle */
+    struct buf request;         /* of that batch; constant meanwhile */
+    struct txn_id answered;     /* the last batch that it has run */
+    struct buf result;          /* of that batch, for a gateway that has missed it */
+    _Atomic int64_t heard_mono; /* when it last had a message, or became idle */
+    unsigned n_approved;        /* notices that the gateway has confirmed */
+    bool is_retired;            /* it is in no bucket, and its thread ends */
     _Atomic bool is_cancelled;
     _Atomic bool is_recalled;      /* the cancellation is not the client's */
     _Atomic int64_t answered_mono; /* when a transaction of the batch last ended, or 0 */
@@ -120,6 +120,7 @@ struct delegations {
 void delegation_begin_message(struct buf *out, enum delegation_message kind, struct txn_id batch,
                               uint32_t pid);
 void delegation_send(struct delegations *d, node_id to, struct buf *message_take);
+bool delegation_is_connected(struct delegations *d, node_id peer);
 int64_t delegation_round_trip_ns(struct delegations *d, node_id peer); /* 0 if it is unknown */
 /* Returns so many milliseconds and two round trips to the peer. */
 int64_t delegation_wait_ns(struct delegations *d, node_id peer, int ms);

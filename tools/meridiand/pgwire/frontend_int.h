@@ -224,6 +224,7 @@ bool delegate_batch(struct conn *c, bool *out_alive);
 /* proxy.c: in place of ReadyForQuery, false if the batch ends here; and before an error. */
 bool proxy_end_transaction(struct proxy *p);
 void proxy_note_error(struct proxy *p, const struct err *err);
+void proxy_refuse_output(struct proxy *p); /* stops a statement that would send part of its reply */
 /* Proxies are started from the first call until the second. The third waits for their end. */
 void delegations_start(struct delegations *d, struct frontend *f);
 void delegations_stop(struct delegations *d);

@@ -1,12 +1,13 @@
 /*
  * A proxy runs a delegated batch through the handlers of an ordinary connection. It has no socket,
- * so a reply that would have to be flushed before its end fails, and is given up.
+ * so a transaction whose reply would have to be flushed before its end is given up.
  */
 #include "base/array.h"
 #include "base/fault.h"
 #include "base/mutant.h"
 #include "sql/func/func.h"
 #include "tools/meridiand/pgwire/delegations_int.h"
+#include "txn/core/idmap.h"
 
 struct proxy_run {
     struct delegation_grant grant;
@@ -55,12 +56,22 @@ static bool open_session(struct proxy *p, struct bytes identity)
 
 /* Commits */
 
-static bool is_granted(const struct delegation_grant *g, group_id home)
+/* F20: returns whether the gateway would find the commit without its notice. */
+static bool is_granted(const struct proxy_run *r, const struct delegated_commit *commit)
 {
+    bool has_home = MUTATED(home_not_approved);
+
     for (size_t i = 0; i < TXN_HOMES; i++)
-        if (home != 0 && g->homes.tablets[i] == home)
-            return true;
-    return false;
+        has_home |= commit->home != 0 && r->grant.homes.tablets[i] == commit->home;
+    return has_home && txn_id_eq(commit->id, delegation_commit_id(&r->grant, r->n_notices));
+}
+
+/* F22: a client that has lost its gateway may soon look whether its write is there. */
+static bool is_gateway_missed(struct proxy *p)
+{
+    return !MUTATED(commit_outlives_gateway) &&
+           (!delegation_is_connected(p->all, p->gateway) ||
+            mono_now() - p->heard_mono > 2 * DELEGATION_POKE_MS * (int64_t)NS_PER_MS);
 }
 
 static bool await_approval(struct proxy *p)
@@ -82,10 +93,10 @@ static bool await_approval(struct proxy *p)
 }
 
 /* F20: sends the reply ahead of its commit. Returns false if the commit must not be proposed. */
-static bool announce(struct proxy *p, group_id home)
+static bool announce(struct proxy *p, const struct delegated_commit *commit)
 {
     struct proxy_run *r = p->run;
-    const bool needs_approval = !is_granted(&r->grant, home);
+    const bool needs_approval = !is_granted(r, commit) || is_gateway_missed(p);
     struct buf notice = {0};
 
     delegation_begin_message(&notice, DELEGATION_NOTICE, r->grant.id, p->pid);
@@ -93,7 +104,8 @@ static bool announce(struct proxy *p, group_id home)
     buf_put_varint(&notice,
                    r->n_notices - (MUTATED(proposal_counts_as_commit) ? 0 : r->in_flight.n));
     r->n_notices++;
-    buf_put_varint(&notice, home);
+    buf_put_u64(&notice, (uint64_t)commit->id.start);
+    buf_put_varint(&notice, commit->home);
     buf_put_u8(&notice, needs_approval);
     buf_put_bytes(&notice, bytes_of(r->out.ptr + r->n_announced, r->out.len - r->n_announced));
     progress_put(&notice, &r->next);
@@ -101,7 +113,7 @@ static bool announce(struct proxy *p, group_id home)
     if (!FAULT(p->all->faults, "proxy.lose_notice"))
         delegation_send(p->all, p->gateway, &notice);
     buf_fini(&notice);
-    return !needs_approval || MUTATED(home_not_approved) || await_approval(p);
+    return !needs_approval || await_approval(p);
 }
 
 /* For tests: behaves like a node that is cut off for so long that its gateway settles the batch. */
@@ -182,12 +194,12 @@ static enum delegation_verdict settle_all(struct proxy *p)
     return own;
 }
 
-static enum delegation_verdict commit(struct proxy *p, group_id home)
+static enum delegation_verdict commit(struct proxy *p, const struct delegated_commit *next)
 {
     struct proxy_run *r = p->run;
     struct session *s = p->conn.s;
 
-    if (!announce(p, home))
+    if (!announce(p, next))
         return VERDICT_GIVEN_UP;
     if (FAULT(p->all->faults, "proxy.stall"))
         stall(p);
@@ -223,15 +235,21 @@ void proxy_note_error(struct proxy *p, const struct err *err)
                       !is_final(err) || p->is_cancelled || session_leaves(p->conn.s);
 }
 
+void proxy_refuse_output(struct proxy *p)
+{
+    p->run->must_return = true;
+    session_cancel(p->conn.s);
+}
+
 bool proxy_end_transaction(struct proxy *p)
 {
     struct proxy_run *r = p->run;
     struct conn *c = &p->conn;
-    group_id home;
+    struct delegated_commit next;
     int64_t now;
 
     r->must_return |= p->is_recalled; /* the statement may have begun after the cancellation */
-    if (r->must_return || c->seen || !delegation_may_answer(c->s, &home))
+    if (r->must_return || c->seen || !delegation_may_answer(c->s, &next))
         return false;
     extended_forget_portals(c);
     encode_ready(&c->w, SESSION_IDLE);
@@ -241,7 +259,7 @@ bool proxy_end_transaction(struct proxy *p)
     r->next.n_out = r->out.len;
     note_state(p, &r->next);
     p->answered_mono = 0; /* a commit is not recalled */
-    r->verdict = session_leaves(c->s) ? commit(p, home) : settle_all(p);
+    r->verdict = session_leaves(c->s) ? commit(p, &next) : settle_all(p);
     if (r->verdict != VERDICT_NOT_BEGUN)
         return false;
     p->answered_mono = now = mono_now();

@@ -2,7 +2,6 @@
 
 #include "base/array.h"
 #include "base/mutant.h"
-#include "base/rpc.h"
 #include "txn/core/idmap.h"
 
 /* Two round trips are added to each of the last three. */
@@ -15,7 +14,7 @@ enum {
 
 /* A commit that the proxy has announced. */
 struct notice {
-    group_id home;
+    struct delegated_commit commit;
     struct progress progress; /* holds if the commit succeeds */
 };
 
@@ -121,7 +120,9 @@ static bool fits(const struct remote_batch *b, const struct progress *p, size_t 
 
 static void take_notice_locked(struct remote_batch *b, struct rd *in, struct progress *p)
 {
-    const uint64_t number = rd_varint(in), n_confirmed = rd_varint(in), home = rd_varint(in);
+    const uint64_t number = rd_varint(in), n_confirmed = rd_varint(in);
+    const struct txn_id id = {(tstamp)rd_u64(in), b->grant->id.gateway, b->grant->id.counter};
+    const group_id home = rd_varint(in);
     const bool needs_approval = rd_u8(in) != 0;
     const struct bytes more = rd_bytes(in);
 
@@ -130,7 +131,7 @@ static void take_notice_locked(struct remote_batch *b, struct rd *in, struct pro
         !fits(b, p, b->result.replies.len + more.len))
         return;
     buf_put(&b->result.replies, more.ptr, more.len);
-    *ARRAY_PUSH(&b->notices) = (struct notice){home, *p};
+    *ARRAY_PUSH(&b->notices) = (struct notice){{id, home}, *p};
     *p = (struct progress){0};
     for (; b->n_confirmed < n_confirmed; b->n_confirmed++)
         if (b->n_confirmed > 0)
@@ -199,7 +200,7 @@ void remote_batch_receive_locked(struct delegations *d, struct delegation_msg *m
 
 static bool is_connected(const struct remote_batch *b)
 {
-    return b->node == rpc_self(b->all->rpc) || rpc_peer_up(b->all->rpc, b->node);
+    return delegation_is_connected(b->all, b->node);
 }
 
 static bool has_result(const struct remote_batch *b)
@@ -256,31 +257,39 @@ static void await_verdict(struct remote_batch *b)
 
 /* A lost batch */
 
-/* Returns ST_OK if commit number n has succeeded, and ST_ABORT if it never will. */
-static enum status ask(struct remote_batch *b, size_t n, const struct txn_homes *homes)
+/* Where a commit of the batch can be. */
+struct sought {
+    struct txn_id id;
+    struct txn_homes homes;
+};
+
+/* Returns ST_OK if the commit has succeeded, and ST_ABORT if it never will. */
+static enum status ask(struct remote_batch *b, const struct sought *commit)
 {
     enum status st = ST_ABORT;
 
-    for (size_t i = 0; i < TXN_HOMES && st != ST_OK; i++) {
-        enum status there;
+    for (size_t i = 0; i < TXN_HOMES && st != ST_OK && !MUTATED(lost_batch_not_queried); i++) {
+        const group_id home = commit->homes.tablets[i];
+        const enum status there =
+            i == 0 || home != 0
+                ? txn_outcome_at(b->all->space, commit->id, home, NULL, &b->result.committed, NULL)
+                : ST_ABORT;
 
-        if (i > 0 && homes->tablets[i] == 0)
-            continue;
-        there = txn_outcome_at(b->all->space, delegation_commit_id(b->grant, (unsigned)n),
-                               homes->tablets[i], NULL, &b->result.committed, NULL);
         st = there == ST_ABORT ? st : there;
     }
     return st;
 }
 
-/* Gives the tablets at which commit number n can be. Returns false if there is no such commit. */
-static bool find_homes(struct remote_batch *b, size_t n, struct txn_homes *out)
+/* Describes commit number n. Returns false if there is none, or if the result has come. */
+static bool find_commit(struct remote_batch *b, size_t n, struct sought *out)
 {
     bool exists;
 
+    /* Without an approved notice, the proxy commits only as its grant says. */
+    *out = (struct sought){delegation_commit_id(b->grant, (unsigned)n), b->grant->homes};
     pthread_mutex_lock(&b->all->mu);
-    /* Without an approved notice, the proxy commits only at the homes of its grant. */
-    *out = n < b->notices.n ? (struct txn_homes){{b->notices.items[n].home}} : b->grant->homes;
+    if (n < b->notices.n)
+        *out = (struct sought){b->notices.items[n].commit.id, {{b->notices.items[n].commit.home}}};
     exists = !has_result(b) && (n == 0 || n != b->notices.n ||
                                 b->notices.items[n - 1].progress.n_in < b->in->messages.len);
     pthread_mutex_unlock(&b->all->mu);
@@ -291,17 +300,16 @@ static bool find_homes(struct remote_batch *b, size_t n, struct txn_homes *out)
  * Counts those that have succeeded. Returns false if further ones may have. */
 static bool count_commits(struct remote_batch *b, size_t *io_n)
 {
-    struct txn_homes homes;
+    struct sought commit;
 
-    for (; b->grant->may_write && find_homes(b, *io_n, &homes); ++*io_n) {
-        const enum status st = MUTATED(lost_batch_not_queried) ? ST_ABORT : ask(b, *io_n, &homes);
+    while (b->grant->may_write && find_commit(b, *io_n, &commit)) {
+        const enum status st = ask(b, &commit);
 
         if (st != ST_OK)
             return st == ST_ABORT;
-        if (MUTATED(only_first_commit_queried)) {
-            ++*io_n;
+        ++*io_n;
+        if (MUTATED(only_first_commit_queried))
             break;
-        }
     }
     return true;
 }
@@ -412,10 +420,10 @@ static void send_and_wait(struct remote_batch *b, struct buf *request_take)
         return;
     }
     b->result.rest = b->verdict == VERDICT_NOT_BEGUN ? REST_NOT_BEGUN : REST_ROLLED_BACK;
-    if (b->result.done.n_in == 0) {
-        metric_add(b->all->m_returned, 1);
+    metric_add(b->all->m_returned, b->result.done.n_in == 0);
+    /* A statement must not time out because it was sent where it could not finish. */
+    if (b->result.done.n_in == 0 && !b->report.is_unsuited && !b->report.has_strayed)
         b->result.spent_ns = mono_now() - statement_start(b);
-    }
     delegation_learn(b->conn->s, &b->report);
 }
 
