@@ -283,6 +283,8 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
         tstamp start = txn_id_of(s->txn).start;
 
         overlap_follow(s);
+        if (delegation_is_proxy(s))
+            txn_set_origin(s->txn, s->delegation->grant.id.gateway);
         txn_on_schema(s->txn, renew_between, s);
         txn_before_commit(s->txn, catch_up_in_commit);
         s->last_age = age != 0 ? age : start; /* a third attempt is as old as the first */

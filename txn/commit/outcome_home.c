@@ -81,6 +81,11 @@ out:
     return st;
 }
 
+void txn_set_origin(struct txn *t, node_id origin)
+{
+    t->ref.origin = MUTATED(leader_follows_proxy) ? 0 : origin;
+}
+
 bool txn_will_write(const struct txn *t)
 {
     return t->has_writes && !wbuf_is_empty(&t->writes);

@@ -15,6 +15,8 @@ group_id txn_choose_home(struct txn *t);
 
 /* For a transaction that another node runs (F20): this node makes the id, and so can query it. */
 enum status txn_new_id(struct txn_space *s, struct txn_id *out, struct err *err) MRD_CHECKED;
+/* On that other node: the leaders there count its requests for the client's node (L15). */
+void txn_set_origin(struct txn *t, node_id origin);
 enum { TXN_HOMES = 2 };
 struct txn_homes {
     group_id tablets[TXN_HOMES]; /* 0: unused */

@@ -140,6 +140,7 @@ struct leader_ref {
     struct txn_id id;
     tstamp age;
     node_id gateway;
+    node_id origin;   /* not sent: the client's node if the gateway runs it for another, or 0 */
     uint64_t process; /* of the gateway: its incarnation */
     uint64_t term; /* leadership in which it holds locks; 0: none yet. Set by the first operation */
     uint64_t

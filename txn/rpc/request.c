@@ -712,7 +712,7 @@ enum status request_run(struct leader *l, struct request *rq, struct answer *a,
     if (writes && rq->kind != REQUEST_STAGE && !rq->background)
         note_writes(l, &rq->commit);
     if ((writes || rq->mode != 0) && !rq->background && !w->waited_for_lock)
-        origins_note(&l->origins, rq->ref.gateway);
+        origins_note(&l->origins, rq->ref.origin != 0 ? rq->ref.origin : rq->ref.gateway);
     st = request_validates_first(rq) ? validate_first(l, rq, a, w, err) : ST_OK;
     if (st == ST_OK && !w->parked)
         st = run(l, rq, a, w, err);
