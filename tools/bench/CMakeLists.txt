@@ -7,3 +7,9 @@ target_compile_options(mrd_bench PRIVATE ${MRD_WARNINGS})
 find_path(PQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 target_include_directories(mrd_bench SYSTEM PRIVATE ${PQ_INCLUDE}) # for slot_reader.c
 target_link_libraries(mrd_bench PUBLIC mrd_local Threads::Threads m)
+
+file(GLOB floor CONFIGURE_DEPENDS floor/*.c)
+add_executable(meridian-floor ${floor})
+target_compile_options(meridian-floor PRIVATE ${MRD_WARNINGS})
+target_include_directories(meridian-floor PRIVATE ${CMAKE_SOURCE_DIR})
+target_link_libraries(meridian-floor PRIVATE nng::nng Threads::Threads)

@@ -35,28 +35,41 @@ static void print_setting(const struct tpcc_bench *b, const struct tpcc_flags *f
     (void)fflush(stdout);
 }
 
-static bool check_orders(int64_t n_acknowledged, int64_t n_added)
+static bool check_orders(struct tpcc_orders orders, int64_t n_added)
 {
-    if (n_added != n_acknowledged)
-        return bench_failed("%" PRId64 " orders were acknowledged, but %" PRId64 " are new",
-                            n_acknowledged, n_added);
-    (void)printf("all %" PRId64 " acknowledged orders are stored\n", n_acknowledged);
+    if (n_added < orders.n_acknowledged || n_added > orders.n_acknowledged + orders.n_in_doubt)
+        return bench_failed("%" PRId64 " orders were acknowledged and %" PRId64
+                            " are in doubt, but %" PRId64 " are new",
+                            orders.n_acknowledged, orders.n_in_doubt, n_added);
+    (void)printf("all %" PRId64 " acknowledged orders are stored\n", orders.n_acknowledged);
     return true;
+}
+
+/* The tables are checked after errors too, since that is when it matters most. */
+static bool run_and_check(const struct tpcc_bench *b, struct mrd_conn *c)
+{
+    struct tpcc_orders orders;
+    int64_t before = 0, after = 0;
+    bool has_run;
+
+    if (!tpcc_count_orders(c, &before))
+        return false;
+    has_run = tpcc_run(b, &orders);
+    return tpcc_count_orders(c, &after) && check_orders(orders, after - before) &&
+           tpcc_check(b, c) && has_run;
 }
 
 static bool load_and_run(const struct tpcc_bench *b, const struct tpcc_flags *f)
 {
     struct mrd_conn *c = NULL;
     struct mrd_error err = {0};
-    int64_t before = 0, after = 0, n_orders = 0;
     bool ok;
 
     if (mrd_connect(b->where, &c, &err) != MRD_OK)
         return bench_failed("%s", err.message);
     print_setting(b, f);
     ok = (f->no_load ? tpcc_check_size(b, c) : tpcc_create(c) && tpcc_load(b, c)) &&
-         tpcc_count_orders(c, &before) && tpcc_run(b, &n_orders) && tpcc_count_orders(c, &after) &&
-         check_orders(n_orders, after - before) && tpcc_check(b, c);
+         run_and_check(b, c);
     mrd_close(c);
     return ok;
 }

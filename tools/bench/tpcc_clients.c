@@ -30,7 +30,7 @@ struct terminal {
     struct mrd_stmt *stmts[OPS];
     struct rng *rng;
     int64_t w, own_district;
-    int64_t n_orders;
+    struct tpcc_orders orders;
     struct buf arrays[3];
 };
 
@@ -107,7 +107,8 @@ static enum mrd_status new_order(struct terminal *t, struct mix_client *client)
     for (size_t i = 0; i < 3; i++)
         values[3 + i] = array_of(t, lines, n, i);
     st = call(t, NEW_ORDER, values, 6);
-    t->n_orders += st == MRD_OK;
+    t->orders.n_acknowledged += st == MRD_OK;
+    t->orders.n_in_doubt += st == MRD_UNKNOWN;
     if (rolls_back && st == MRD_OK) {
         client->flaw = "an order with an unused item was committed";
         return MRD_ERROR;
@@ -218,7 +219,7 @@ static bool run_and_report(const struct tpcc_bench *b, struct terminal *terminal
     return ok;
 }
 
-bool tpcc_run(const struct tpcc_bench *b, int64_t *out_n_orders)
+bool tpcc_run(const struct tpcc_bench *b, struct tpcc_orders *out)
 {
     struct terminal *terminals = xcalloc((size_t)b->n_clients, sizeof *terminals);
     bool ok = true;
@@ -226,9 +227,10 @@ bool tpcc_run(const struct tpcc_bench *b, int64_t *out_n_orders)
     for (int64_t i = 0; ok && i < b->n_clients; i++)
         ok = open_terminal(b, i, &terminals[i]);
     ok = ok && run_and_report(b, terminals);
-    *out_n_orders = 0;
+    *out = (struct tpcc_orders){0};
     for (int64_t i = 0; i < b->n_clients; i++) {
-        *out_n_orders += terminals[i].n_orders;
+        out->n_acknowledged += terminals[i].orders.n_acknowledged;
+        out->n_in_doubt += terminals[i].orders.n_in_doubt;
         close_terminal(&terminals[i]);
     }
     free(terminals);

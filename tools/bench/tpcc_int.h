@@ -26,6 +26,11 @@ struct tpcc_bench {
     size_t n_pids;
 };
 
+/* The new orders of a run, with those of its warm-up. */
+struct tpcc_orders {
+    int64_t n_acknowledged, n_in_doubt;
+};
+
 /* The initial orders of a district that are delivered: 2,100 of 3,000. */
 static inline int64_t tpcc_delivered(const struct tpcc_bench *b)
 {
@@ -42,8 +47,8 @@ void tpcc_spell_name(int64_t number, char out[static TPCC_NAME_SIZE]);
 /* Each of these returns false after it has printed why. */
 bool tpcc_create(struct mrd_conn *c);
 bool tpcc_load(const struct tpcc_bench *b, struct mrd_conn *c);
-/* Runs the clients and prints their figures. *out_n_orders includes those of the warm-up. */
-bool tpcc_run(const struct tpcc_bench *b, int64_t *out_n_orders);
+/* Runs the clients and prints their figures. It counts the orders even if it fails. */
+bool tpcc_run(const struct tpcc_bench *b, struct tpcc_orders *out);
 bool tpcc_count_orders(struct mrd_conn *c, int64_t *out);
 /* Fails if the tables have another size than b says. */
 bool tpcc_check_size(const struct tpcc_bench *b, struct mrd_conn *c);

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Measures Meridian in turns with PostgreSQL, ZooKeeper and etcd, and prints the tables under
-"Compared with other systems" in docs/benchmarks.md. Each run is reported on standard error."""
+"""Measures Meridian in turns with PostgreSQL, ZooKeeper, etcd and the floor, and prints the tables
+under "Compared with other systems" in docs/benchmarks.md. Each run is reported on standard error."""
 import argparse
 import asyncio
 import collections
+import concurrent.futures
 import contextlib
 import dataclasses
 import functools
@@ -15,15 +16,15 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Sequence
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 import etcd_client
 import workloads
 import zookeeper_client
-from servers import (POSTGRES_BIN, ZOOKEEPER_JAR, Etcd, Meridian, Postgres, SqlSystem, System,
-                     ZooKeeper)
+from servers import (POSTGRES_BIN, ZOOKEEPER_JAR, Etcd, Floor, Meridian, Postgres, SqlSystem,
+                     System, ZooKeeper)
 
 ROOT = Path(__file__).resolve().parents[3]
 PACKAGES = {"postgresql-15": POSTGRES_BIN / "pgbench", "sysbench": shutil.which("sysbench"),
@@ -32,14 +33,17 @@ PACKAGES = {"postgresql-15": POSTGRES_BIN / "pgbench", "sysbench": shutil.which(
 ROWS_PER_COPY, KEYS_PER_LOAD = 250_000, 100
 VALUE = b"x" * workloads.VALUE_BYTES
 SERIALIZABLE = "The same under SERIALIZABLE"
+POOL = {"Upserts": "Upserts on 16 tablets, batched by the pool",
+        "Reads by key": "Reads on 16 tablets, batched by the pool"}
 SYSBENCH = "sysbench `oltp_read_write`, READ COMMITTED"
 
 
 @dataclasses.dataclass
 class Sizes:
-    rounds: int = 3
+    rounds: int = 9
     seconds: int = 2
     clients: int = 32
+    pool_clients: int = 32
     keys: int = 100_000
     namespaces: int = 1000
     tpcb_scale: int = 10
@@ -47,10 +51,10 @@ class Sizes:
     large_rows: tuple[int, int] = (500_000, 2_500_000)
     large_seconds: int = 4
     tpcc_shrink: int = 1
-    tpcc_seconds: int = 8
+    tpcc_seconds: int = 4
 
 
-QUICK = Sizes(rounds=1, seconds=1, clients=4, keys=500, namespaces=10, tpcb_scale=1,
+QUICK = Sizes(rounds=1, seconds=1, clients=4, pool_clients=4, keys=500, namespaces=10, tpcb_scale=1,
               sysbench_rows=500, large_rows=(2000, 4000), large_seconds=1, tpcc_shrink=100,
               tpcc_seconds=1)
 
@@ -68,15 +72,32 @@ def number_after(label: str, text: str) -> float:
 
 
 def pgbench(system: SqlSystem, scripts: workloads.Scripts, clients: int, seconds: int,
-            **variables: int) -> tuple[int, float]:
-    """Without scripts, it runs TPC-B."""
+            ports: Sequence[int] = (0,), /, **variables: int) -> tuple[int, float]:
+    """Without scripts, it runs TPC-B. The ports share the clients; 0 stands for the leader's."""
     arguments = [f"--define={name}={value}" for name, value in variables.items()]
     for i, (weight, script) in enumerate(scripts):
         (system.dir / f"{i}.sql").write_text(script + "\n")
         arguments.append(f"--file={system.dir}/{i}.sql@{weight}")
-    text = output_of(POSTGRES_BIN / "pgbench", "-n", "-Mprepared", f"-c{clients}", "-j2",
-                     f"-T{seconds}", "--max-tries=10", *arguments, system.url())
-    return int(number_after("actually processed:", text)), number_after("tps =", text)
+
+    def run(port: int) -> str:
+        return output_of(POSTGRES_BIN / "pgbench", "-n", "-Mprepared",
+                         f"-c{-(-clients // len(ports))}", f"-j{2 if len(ports) == 1 else 1}",
+                         f"-T{seconds}", "--max-tries=10", *arguments, system.url(port))
+
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        texts = list(threads.map(run, ports))
+    return (sum(int(number_after("actually processed:", text)) for text in texts),
+            sum(number_after("tps =", text) for text in texts))
+
+
+def bench(system: System, meridiand: Path, name: str, *flags: str) -> str:
+    return output_of(meridiand.parents[1] / "meridian/meridian", "bench", name, *flags,
+                     "--pids=" + ",".join(str(process.pid) for process in system.processes))
+
+
+def floor_program(meridiand: Path) -> Path:
+    output_of("cmake", "--build", meridiand.parents[2], "--target", "meridian-floor")
+    return meridiand.parents[1] / "bench/meridian-floor"
 
 
 def sysbench(system: SqlSystem, sizes: Sizes, *arguments: str, options: str = "") -> str:
@@ -107,6 +128,28 @@ def prepare_sql(system: SqlSystem, sizes: Sizes) -> dict[str, Run]:
     if isinstance(system, Meridian):
         runs[SERIALIZABLE] = lambda: run_sysbench(system, sizes, "serializable")
     return runs
+
+
+def prepare_floor(system: Floor, sizes: Sizes) -> dict[str, Run]:
+    return {name: functools.partial(pgbench, system, scripts, sizes.clients, sizes.seconds,
+                                    keys=sizes.keys)
+            for name, scripts in [("Upserts", workloads.UPSERT), ("Reads by key", workloads.READ)]}
+
+
+def prepare_pool(system: Meridian, sizes: Sizes) -> dict[str, Run]:
+    hosts = ",".join(f"127.0.0.1:{port}" for port in system.ports[:3])
+
+    def run(operation: str, *flags: str) -> tuple[int, float]:
+        text = bench(system, system.meridiand, "kv", f"--where=meridian://postgres@{hosts}/meridian",
+                     "--pool", "--tablets=16", "--read-batch=16", "--write-batch=16",
+                     "--keys=uniform", f"--rows={sizes.keys}", f"--clients={sizes.pool_clients}",
+                     "--warmup=0.2", f"--seconds={sizes.seconds}", f"--op={operation}", *flags)
+        rate = number_after(rf"\n{operation} +uniform +\d+", text)
+        return int(rate * (sizes.seconds + 0.2)), rate
+
+    run("get")
+    return {POOL["Upserts"]: functools.partial(run, "upsert", "--no-load"),
+            POOL["Reads by key"]: functools.partial(run, "get", "--no-load")}
 
 
 KeyValueClient = etcd_client.Connection | zookeeper_client.Connection
@@ -172,26 +215,62 @@ def marked(text: str, *, is_loss: bool) -> str:
 
 def compare_one_tablet(meridiand: Path, sizes: Sizes) -> None:
     names = ["Upserts", "Reads by key", "File-metadata mix", "TPC-B (`pgbench`)", SYSBENCH,
-             SERIALIZABLE]
+             SERIALIZABLE, *POOL.values()]
     rates: dict[str, dict[str, list[float]]] = {n: collections.defaultdict(list) for n in names}
     with contextlib.ExitStack() as stack:
-        runs = {}
+        runs: dict[System, dict[str, Run]] = {}
         for system in Meridian(meridiand), Postgres(), ZooKeeper(), Etcd():
             stack.enter_context(system)
             runs[system] = (prepare_sql(system, sizes) if isinstance(system, SqlSystem)
                             else prepare_keys(system, sizes))
+        floor = stack.enter_context(Floor(floor_program(meridiand)))
+        spread = stack.enter_context(Meridian(meridiand))
+        runs |= {floor: prepare_floor(floor, sizes), spread: prepare_pool(spread, sizes)}
         for name in names * sizes.rounds:
-            for system in (system for system in runs if name in runs[system]):
-                rates[name][system.name].append(measure(system, name, runs[system][name])[0])
-    rates[SERIALIZABLE][Postgres.name] = rates[SYSBENCH][Postgres.name]
-    rows = [["Workload", "Per second", "Best peer", "Ratio"]]
-    for name in names:
-        medians = {system: statistics.median(each) for system, each in rates[name].items()}
-        own = medians.pop(Meridian.name)
-        best, peer = max((rate, system) for system, rate in medians.items())
+            for each in (each for each in runs if name in runs[each]):
+                rates[name][each.name].append(measure(each, name, runs[each][name])[0])
+    medians = {name: {system: statistics.median(each) for system, each in rates[name].items()}
+               for name in names}
+    medians[SERIALIZABLE][Postgres.name] = medians[SYSBENCH][Postgres.name]
+    for single, batched in POOL.items():
+        medians[batched] = medians[single] | medians[batched]
+        del medians[batched][Floor.name]
+    rows = [["Workload", "Per second", "Best peer", "Ratio", "Floor"]]
+    for name, figures in medians.items():
+        own, least = figures.pop(Meridian.name), figures.pop(Floor.name, None)
+        best, peer = max((rate, system) for system, rate in figures.items())
         rows.append([name, f"{own:,.0f}", "The same, under READ COMMITTED" if name == SERIALIZABLE
-                     else f"{peer}, {best:,.0f}", marked(f"{own / best:.2f}", is_loss=own < best)])
+                     else f"{peer}, {best:,.0f}", marked(f"{own / best:.2f}", is_loss=own < best),
+                     "-" if least is None else f"{least:,.0f}"])
     print_table("One tablet", rows)
+
+
+def compare_floor(meridiand: Path, sizes: Sizes) -> None:
+    on_16 = [(weight, script.replace(" kv ", " spread ")) for weight, script in workloads.UPSERT]
+    cases = {"Read at the leader": (workloads.READ, [0]),
+             "Read through another node": (workloads.READ, [1]),
+             "Upsert at the leader": (workloads.UPSERT, [0]),
+             "Upsert on 16 tablets, through all nodes": (on_16, [0, 1, 2]),
+             "File commit of five statements through another node": (workloads.METADATA[:1], [1])}
+    rows = [["Operation", "CPU", "Floor", "Ratio"]]
+    program = floor_program(meridiand)
+    with (Meridian(meridiand, ["--cache=256MB", "--split-load=0"]) as own, Floor(program) as one,
+          Floor(program, is_spread=True) as spread):
+        splits = ", ".join(f"({1 + i * sizes.keys // 16})" for i in range(16))
+        own.sql(*workloads.metadata_tables(sizes.namespaces), *workloads.keys_table(sizes.keys),
+                *workloads.keys_table(sizes.keys, "spread"),
+                f"ALTER TABLE spread SPLIT AT VALUES {splits}", "ANALYZE")
+        own.lead_in_turns("spread")
+        for name, (scripts, nodes) in cases.items():
+            cpu: dict[SqlSystem, list[float]] = {own: [], spread if len(nodes) > 1 else one: []}
+            for system in list(cpu) * sizes.rounds:
+                run = functools.partial(pgbench, system, scripts, sizes.clients, sizes.seconds,
+                                        [system.ports[node] for node in nodes], keys=sizes.keys,
+                                        namespaces=sizes.namespaces)
+                cpu[system].append(measure(system, name, run)[1])
+            full, least = map(statistics.median, cpu.values())
+            rows.append([name, f"{full:,.0f} µs", f"{least:,.0f} µs", f"{full / least:.1f}"])
+    print_table("Against the floor", rows)
 
 
 def load_large_table(system: SqlSystem, rows: int) -> tuple[int, float]:
@@ -249,10 +328,9 @@ def compare_large_tables(meridiand: Path, sizes: Sizes) -> None:
 def run_tpcc(meridiand: Path, system: SqlSystem, sizes: Sizes, level: str,
              *flags: str) -> tuple[float, float]:
     """Returns the new orders a minute, and the CPU for each transaction in microseconds."""
-    text = output_of(meridiand.parents[1] / "meridian/meridian", "bench", "tpcc", "--warmup=1",
-                     f"--where={system.url()}", f"--shrink={sizes.tpcc_shrink}", *flags,
-                     f"--isolation={level}", f"--seconds={sizes.tpcc_seconds}",
-                     "--pids=" + ",".join(str(process.pid) for process in system.processes))
+    text = bench(system, meridiand, "tpcc", "--warmup=1", f"--where={system.url()}",
+                 f"--shrink={sizes.tpcc_shrink}", *flags, f"--isolation={level}",
+                 f"--seconds={sizes.tpcc_seconds}")
     orders = float(re.findall(r"(\d+) new orders a minute", text)[0])
     cpu_us = number_after("per operation:", text)
     print(f"TPC-C, {level}: {system.name} {orders:,.0f} orders a minute, {cpu_us:.0f} µs of CPU "
@@ -280,8 +358,8 @@ def compare_tpcc(meridiand: Path, sizes: Sizes) -> None:
 
 
 def main() -> None:
-    tables = {"one-tablet": compare_one_tablet, "large-tables": compare_large_tables,
-              "order-entry": compare_tpcc}
+    tables = {"one-tablet": compare_one_tablet, "floor": compare_floor,
+              "large-tables": compare_large_tables, "order-entry": compare_tpcc}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", nargs="?", type=Path, default=ROOT / "build/release",
                         help="a build directory (default: build/release)")

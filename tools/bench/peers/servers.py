@@ -2,6 +2,7 @@
 import abc
 import collections
 import contextlib
+import functools
 import os
 import re
 import shutil
@@ -38,6 +39,11 @@ def wait_for(what: str, is_done: Callable[[], object]) -> None:
         if time.monotonic() > until:
             raise SystemExit(f"timed out waiting for {what}")
         time.sleep(0.2)
+
+
+def is_listening(port: int) -> bool:
+    with socket.create_connection(("127.0.0.1", port)):
+        return True
 
 
 def stat_of(pid: int) -> list[str]:
@@ -181,6 +187,35 @@ class Meridian(SqlSystem):
 
     def pin_leaders(self) -> None:
         self.sql(f"ALTER CLUSTER PREFER NODE {self.ports.index(self.leader_port()) + 1}")
+
+    def lead_in_turns(self, table: str) -> None:
+        """Gives the tablets that begin in the table to the nodes in turn, and all others to node 1."""
+        rows = self.sql("SELECT tablet_id, start_key FROM meridian.tablets").splitlines()
+        wanted = []
+        for i, (tablet, start) in enumerate(row.split("|") for row in rows):
+            wanted.append(str(1 + i % 3 if start.startswith(f"{table}(") else 1))
+            self.sql(f"ALTER CLUSTER GROUP {tablet} PREFER NODE {wanted[-1]}")
+        wait_for("the leaders",
+                 lambda: self.sql("SELECT leader FROM meridian.tablets").split() == wanted)
+
+
+class Floor(SqlSystem):
+    """It answers pgbench, but stores nothing. If it is spread, each node leads a third of the keys."""
+    name = "Floor"
+
+    def __init__(self, program: Path, *, is_spread: bool = False) -> None:
+        super().__init__()
+        self.program, self.layout = program.resolve(), "spread" if is_spread else "one"
+
+    def start_replicas(self) -> None:
+        for i in range(3):
+            self.start(self.program, str(i + 1), f"r{i}", self.layout, str(self.ports[i]),
+                       *map(str, self.ports[3:6]))
+        for port in self.ports[:3]:
+            wait_for("the floor", functools.partial(is_listening, port))
+
+    def leader_port(self) -> int:
+        return self.ports[0]
 
 
 class Postgres(SqlSystem):

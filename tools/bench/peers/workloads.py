@@ -7,9 +7,9 @@ FILES_PER_NAMESPACE, FILES_PER_DIRECTORY = 1000, 50  # of the large table
 Scripts = list[tuple[int, str]]  # each with its weight
 
 
-def keys_table(keys: int) -> list[str]:
-    return ["CREATE TABLE kv (k bigint PRIMARY KEY, v varchar(200) NOT NULL)",
-            f"""INSERT INTO kv SELECT k, repeat('x', {VALUE_BYTES})
+def keys_table(keys: int, name: str = "kv") -> list[str]:
+    return [f"CREATE TABLE {name} (k bigint PRIMARY KEY, v varchar(200) NOT NULL)",
+            f"""INSERT INTO {name} SELECT k, repeat('x', {VALUE_BYTES})
                 FROM generate_series(1, {keys}) k"""]
 
 
