@@ -180,11 +180,18 @@ enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct 
 /* The edit that stores a version, which it gets in the old form. */
 enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
                            struct err *err) MRD_CHECKED;
+/* Stores a run of live rows with ascending keys, each of which would fit into a pack. */
+struct pack_row;
+enum status mvcc_supersede_run(struct engine_editor *ed, const struct pack_row *rows, size_t n,
+                               struct err *err) MRD_CHECKED;
 /* Returns whether v may replace the row of a pack under the edit's cursor, which has its key. */
-bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v);
-/* Does that, and leaves the row's former value in ed->old_value, in the head form. */
-enum status mvcc_pack_replace(struct engine_editor *ed, const struct mvcc_version *v,
-                              struct err *err) MRD_CHECKED;
+bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v, bool is_in_run);
+/* Does that with rows[0], and with as many of the next rows as the pack takes too. Returns the rows
+ * that were replaced, whose values lie in ed->old_value. */
+enum status mvcc_pack_replace(struct engine_editor *ed, const struct pack_row *rows, size_t n,
+                              struct pack_row *out_old, size_t *out_n, struct err *err) MRD_CHECKED;
+/* Replaces the content of `out` with the value that the row has as a head of its own. */
+void mvcc_encode_head(struct buf *out, const struct pack_row *row);
 /* Cuts the pack under the edit's cursor before the cursor's row. If n_alone is 1, that row becomes a
  * head of its own. */
 enum status mvcc_pack_cut(struct engine_editor *ed, size_t n_alone, struct err *err) MRD_CHECKED;

@@ -194,22 +194,28 @@ enum status mvcc_seek_before(struct engine_cursor *c, struct bytes key, struct e
     return st != ST_OK ? st : mvcc_prev(c, err);
 }
 
-/* Replacing a row (PK4) */
+/* Replacing rows (PK4) */
 
-bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v)
+static bool has_room(size_t pack_len, struct bytes value)
+{
+    return value.len <= PACK_VALUE_MAX && pack_len + value.len <= 2 * (size_t)PACK_BYTES;
+}
+
+bool mvcc_pack_takes(const struct engine_editor *ed, const struct mvcc_version *v, bool is_in_run)
 {
     const struct engine_cursor *c = ed->c;
     /* Rewriting the pack for each of its rows would cost more than cutting it. */
-    bool is_bulk = v->ts == ed->replaced.ts && bytes_eq(c->key, buf_bytes(&ed->replaced.key));
+    bool is_bulk =
+        !is_in_run && v->ts == ed->replaced.ts && bytes_eq(c->key, buf_bytes(&ed->replaced.key));
 
     ASSERT(c->pack.n > 0);
     if (v->ts < c->pack.ts && !MUTATED(late_write_stays_packed))
         return false;
-    return !v->tombstone && v->moved.len == 0 && v->value.len <= PACK_VALUE_MAX &&
-           c->value.len + v->value.len <= 2 * (size_t)PACK_BYTES && !is_bulk && !ed->has_conflicted;
+    return !v->tombstone && v->moved.len == 0 && has_room(c->value.len, v->value) && !is_bulk &&
+           !ed->has_conflicted;
 }
 
-static void encode_head(struct buf *out, const struct pack_row *row)
+void mvcc_encode_head(struct buf *out, const struct pack_row *row)
 {
     buf_reset(out);
     buf_put_u8(out, MVCC_HEAD | row->flags);
@@ -217,32 +223,76 @@ static void encode_head(struct buf *out, const struct pack_row *row)
     buf_put(out, row->value.ptr, row->value.len);
 }
 
-enum status mvcc_pack_replace(struct engine_editor *ed, const struct mvcc_version *v,
-                              struct err *err)
+/* Appends the rows from `from` up to `to` to the new pack in `out`, as they are. */
+static enum status keep_rows(struct buf *out, struct bytes pack, size_t from, size_t to,
+                             struct err *err)
+{
+    const size_t start = start_of_row(pack, from);
+    size_t end = start;
+
+    for (size_t i = from; i < to; i++) {
+        if (end_of_row(pack, i) <= end || end_of_row(pack, i) > pack.len)
+            return malformed(err);
+        end = end_of_row(pack, i);
+        put_entry(out->ptr, i, out->len + (end - start), flags_of_row(pack, i));
+    }
+    buf_put(out, pack.ptr + start, end - start);
+    return ST_OK;
+}
+
+/* Appends `row` to the new pack in `out`, in place of `old`, which is row i. */
+static void replace_row(struct buf *out, struct bytes pack, size_t i, const struct pack_row *old,
+                        const struct pack_row *row)
+{
+    const uint8_t *key = pack.ptr + start_of_row(pack, i);
+    const uint8_t link = row->ts > old->ts ? MVCC_LINKED : old->flags & MVCC_LINKED;
+
+    buf_put(out, key, 1U + key[0]);
+    buf_put_varint(out, (uint64_t)row->ts - lowest_timestamp(pack));
+    buf_put(out, row->value.ptr, row->value.len);
+    put_entry(out->ptr, i, out->len, MUTATED(packed_row_unlinked) ? 0 : row->flags | link);
+}
+
+enum status mvcc_pack_replace(struct engine_editor *ed, const struct pack_row *rows, size_t n,
+                              struct pack_row *out_old, size_t *out_n, struct err *err)
 {
     struct engine_cursor *c = ed->c;
-    const struct bytes pack = c->value;
-    const size_t at = c->pack.at, start = start_of_row(pack, at), old_end = end_of_row(pack, at);
+    const struct bytes last_key = bytes_of(c->key.ptr, c->key.len - 1);
     struct buf *out = &ed->new_value;
-    size_t end;
+    size_t n_done = 0, next = c->pack.at; /* the first row that `out` lacks */
+    struct bytes pack;
+    enum status st;
 
-    encode_head(
-        &ed->old_value,
-        &(struct pack_row){.value = c->pack.value, .ts = c->pack.ts, .flags = c->pack.flags});
-    buf_assign(out, bytes_of(pack.ptr, start + 1 + pack.ptr[start]));
-    buf_put_varint(out, (uint64_t)v->ts - lowest_timestamp(pack));
-    buf_put(out, v->value.ptr, v->value.len);
-    end = out->len;
-    buf_put(out, pack.ptr + old_end, pack.len - old_end);
-    put_entry(out->ptr, at, end, MUTATED(packed_row_unlinked) ? 0 : v->kind & PACK_FLAGS);
-    for (size_t i = at + 1; i < c->pack.n; i++) {
-        if (end_of_row(pack, i) <= old_end || end_of_row(pack, i) > pack.len)
+    buf_assign(&ed->old_value, c->value);
+    pack = buf_bytes(&ed->old_value);
+    buf_assign(out, bytes_of(pack.ptr, start_of_row(pack, next)));
+    for (size_t i = next; n_done < n && bytes_cmp(rows[n_done].key, last_key) <= 0; i++) {
+        const struct pack_row *row = &rows[n_done];
+        struct pack_row old;
+        int order;
+
+        if (i == c->pack.n || !decode_row(pack, i, c->pack.key, &old))
             return malformed(err);
-        put_entry(out->ptr, i, end + (end_of_row(pack, i) - old_end), flags_of_row(pack, i));
+        order = bytes_cmp(old.key, row->key);
+        if (order < 0)
+            continue;
+        if (order > 0 || (row->ts < old.ts && !MUTATED(late_row_of_run_stays_packed)) ||
+            !has_room(out->len + (pack.len - start_of_row(pack, next)), row->value))
+            break;
+        TRY(keep_rows(out, pack, next, i, err));
+        replace_row(out, pack, i, &old, row);
+        old.key = row->key;
+        out_old[n_done++] = old;
+        next = i + 1;
     }
-    ed->replaced.ts = v->ts;
+    ASSERT(n_done > 0); /* mvcc_pack_takes() has accepted the first row */
+    TRY(keep_rows(out, pack, next, c->pack.n, err));
+    ed->replaced.ts = rows[0].ts;
     buf_assign(&ed->replaced.key, c->key);
-    return engine_edit_replace(c, buf_bytes(out), err);
+    TRY(engine_edit_replace(c, buf_bytes(out), err));
+    *out_n = n_done;
+out:
+    return st;
 }
 
 /* Cutting (PK2) */
@@ -286,7 +336,7 @@ static enum status put_piece(struct engine_editor *ed, const struct pack_row *ro
     if (n > 1)
         encode(value, rows, n);
     else
-        encode_head(value, rows);
+        mvcc_encode_head(value, rows);
     return engine_edit_put(ed->c, bytes_of(rows[n - 1].key.ptr, rows[n - 1].key.len + 1),
                            buf_bytes(value), err);
 }
@@ -331,22 +381,15 @@ enum status mvcc_pack_cut_at(struct engine_txn *x, struct bytes bound, struct er
 
 /* Making (PK1) */
 
-static enum status put_singly(struct engine_editor *ed, struct bytes last_key, struct bytes pack,
-                              struct err *err)
+static enum status put_unpacked(struct engine_editor *ed, struct bytes last_key, struct bytes pack,
+                                struct err *err)
 {
-    uint8_t key[PACK_KEY_MAX + MVCC_SUFFIX], value[1 + PACK_VALUE_MAX] = {MVCC_VALUE};
-    struct pack_row row;
-    enum status st = ST_OK;
+    struct unpacked u = {.n = 0};
+    enum status st = unpack(last_key, pack, &u, err);
 
-    memcpy(key, last_key.ptr, pack.ptr[2]);
-    for (size_t i = 0; st == ST_OK && i < pack.ptr[1]; i++) {
-        if (!decode_row(pack, i, key, &row))
-            return malformed(err);
-        mvcc_put_suffix(key + row.key.len, row.ts);
-        memcpy(value + 1, row.value.ptr, row.value.len);
-        st = mvcc_supersede(ed, bytes_of(key, row.key.len + MVCC_SUFFIX),
-                            bytes_of(value, 1 + row.value.len), err);
-    }
+    if (st == ST_OK)
+        st = mvcc_supersede_run(ed, u.rows, u.n, err);
+    buf_fini(&u.keys);
     return st;
 }
 
@@ -364,7 +407,7 @@ static enum status put_pack(struct engine_editor *ed, struct bytes key, struct b
         TRY(mvcc_version(ed->c, &next, err));
         if ((bytes_cmp(next.key, last) <= 0 && !MUTATED(pack_covers_row)) ||
             (mvcc_is_inside_pack(ed->c) && !MUTATED(pack_inside_pack)))
-            return put_singly(ed, last, pack, err);
+            return put_unpacked(ed, last, pack, err);
     }
     TRY(st == ST_NOTFOUND ? ST_OK : st);
     ed->run.knows_end &= MUTATED(run_ignores_pack);

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "storage/mvcc/mvcc_import.h"
 #include "storage/mvcc/mvcc_int.h"
+#include "storage/mvcc/mvcc_pack.h"
 #include "storage/mvcc/mvcc_past.h"
 #include "storage/mvcc/mvcc_stubs.h"
 
@@ -13,11 +14,16 @@ struct write {
     struct bytes key, head_key;
     tstamp ts;
     bool tombstone;
+    /* The rest of a run, which begins with this write; NULL if the write is alone. */
+    const struct pack_row *rows;
+    size_t n_rows;
+    size_t n_stored; /* rows that the write has stored, itself included */
 };
 
 static struct write write_of(struct engine_editor *ed, struct bytes key, struct bytes value)
 {
-    struct write w = {.ed = ed, .c = ed->c, .stored_key = key, .stored_value = value};
+    struct write w = {
+        .ed = ed, .c = ed->c, .stored_key = key, .stored_value = value, .n_stored = 1};
     bool is_version = mvcc_decode(key, &w.key, &w.ts);
 
     ASSERT(is_version);
@@ -75,54 +81,78 @@ static enum status put_first_head(struct write *w, bool has_old_form, struct err
     return st != ST_OK ? st : add_chore(w, has_old_form, err);
 }
 
-/* T48. `stored` is a version of the write's key that is not its newest. */
-static __attribute__((noinline)) enum status list_if_stub(struct write *w, struct bytes stored,
-                                                          struct err *err)
+/* T48. `stored` is a version of the key that is not its newest. */
+static __attribute__((noinline)) enum status
+list_if_stub(struct engine_editor *ed, struct bytes key, struct bytes stored, struct err *err)
 {
     struct mvcc_version v;
 
     if (!mvcc_decode_value(stored, &v) || v.tombstone || large_kind_of(v.value) != LARGE_STUB)
         return ST_OK;
-    return mvcc_list_stub(w->ed, w->key, large_get_stub(v.value), err);
+    return mvcc_list_stub(ed, key, large_get_stub(v.value), err);
 }
 
-static struct mvcc_version version_of(const struct write *w, bool linked)
+static struct mvcc_version version_of(const struct write *w)
 {
     struct mvcc_version v = {.key = w->key, .ts = w->ts};
     bool is_good = mvcc_decode_value(w->stored_value, &v);
 
     ASSERT(is_good);
-    v.kind |= linked ? MVCC_LINKED : 0;
     return v;
 }
 
-/* Leaves the head's former value in the editor's old_value. */
-static enum status overwrite_head(struct write *w, bool linked, struct err *err)
+/* Stores a head that the write has replaced as a past record. Its row has row_len bytes. */
+static enum status retire_head(struct write *w, struct bytes key, struct bytes head, size_t row_len,
+                               struct err *err)
 {
-    if (w->c->pack.n > 0) {
-        const struct mvcc_version v = version_of(w, linked);
+    struct past_key k;
+    enum status st;
 
-        return mvcc_pack_replace(w->ed, &v, err);
-    }
-    buf_assign(&w->ed->old_value, engine_value(w->c));
-    return engine_edit_replace(w->c, head_form(w, linked), err);
+    TRY(engine_edit_put(w->c, past_key_of(&k, MVCC_REGION_PAST, key, w->ts), head, err));
+    w->ed->copied_bytes += head.len;
+    if (row_len == LARGE_STUB_BYTES)
+        st = list_if_stub(w->ed, key, head, err);
+out:
+    return st;
+}
+
+static bool makes_record(const struct write *w, tstamp head_ts)
+{
+    return w->ts > head_ts || MUTATED(equal_timestamp_makes_a_record);
 }
 
 /* H1. The cursor is on the head, which is not above the write. */
 static enum status replace_head(struct write *w, const struct mvcc_version *head, struct err *err)
 {
-    bool is_newer = w->ts > head->ts || MUTATED(equal_timestamp_makes_a_record);
-    bool linked = is_newer || mvcc_is_linked(head);
+    const bool is_newer = makes_record(w, head->ts);
     enum status st;
 
-    TRY(overwrite_head(w, linked, err));
-    if (is_newer) {
-        TRY(put_in_region(w, MVCC_REGION_PAST, w->ts, buf_bytes(&w->ed->old_value), err));
-        w->ed->copied_bytes += w->ed->old_value.len;
-    }
-    if (head->value.len == LARGE_STUB_BYTES && is_newer)
-        TRY(list_if_stub(w, buf_bytes(&w->ed->old_value), err));
+    buf_assign(&w->ed->old_value, engine_value(w->c));
+    TRY(engine_edit_replace(w->c, head_form(w, is_newer || mvcc_is_linked(head)), err));
+    if (is_newer)
+        TRY(retire_head(w, w->key, buf_bytes(&w->ed->old_value), head->value.len, err));
     st = add_chore(w, false, err);
+out:
+    return st;
+}
+
+/* PK4. The cursor is on the key's row in a pack that takes the write. */
+static enum status replace_packed(struct write *w, struct err *err)
+{
+    const struct mvcc_version v = version_of(w);
+    const struct pack_row alone = {v.key, v.value, v.ts, v.kind & MVCC_TRACKED};
+    struct pack_row old[PACK_ROWS_MAX];
+    struct buf *head = &w->ed->new_value;
+    enum status st;
+
+    TRY(mvcc_pack_replace(w->ed, w->rows != NULL ? w->rows : &alone,
+                          w->rows != NULL ? w->n_rows : 1, old, &w->n_stored, err));
+    for (size_t i = 0; i < w->n_stored; i++) {
+        if (!makes_record(w, old[i].ts))
+            continue;
+        mvcc_encode_head(head, &old[i]);
+        TRY(retire_head(w, old[i].key, buf_bytes(head), old[i].value.len, err));
+    }
 out:
     return st;
 }
@@ -203,9 +233,9 @@ static enum status seek_writable(struct write *w, struct mvcc_version *out, stru
     if (!holds_key && (!mvcc_is_inside_pack(w->c) || MUTATED(new_key_leaves_pack_whole)))
         return ST_OK;
     if (holds_key) {
-        const struct mvcc_version v = version_of(w, false);
+        const struct mvcc_version v = version_of(w);
 
-        if (mvcc_pack_takes(w->ed, &v))
+        if (mvcc_pack_takes(w->ed, &v, w->rows != NULL))
             return ST_OK;
     }
     TRY(mvcc_pack_cut(w->ed, holds_key, err));
@@ -238,25 +268,56 @@ static enum status find_newest(struct write *w, struct mvcc_version *out, struct
     return ST_NOTFOUND;
 }
 
+static enum status store(struct write *w, struct err *err)
+{
+    struct mvcc_version newest;
+    enum status st;
+
+    if (!atomic_load(&w->c->e->layout.has_heads))
+        return put_old_form(w, err);
+    st = find_newest(w, &newest, err);
+    if (st != ST_OK)
+        return st == ST_NOTFOUND ? put_first_head(w, false, err) : st;
+    if (!mvcc_has_head_form(&newest)) /* H4 */
+        return w->ts > newest.ts || MUTATED(late_head_hides_old_form) ? put_first_head(w, true, err)
+                                                                      : put_old_form(w, err);
+    if (w->ts >= newest.ts || MUTATED(late_write_replaces_head))
+        return w->c->pack.n > 0 ? replace_packed(w, err) : replace_head(w, &newest, err);
+    st = put_late(w, newest, err);
+    return st != ST_OK ? st : list_if_stub(w->ed, w->key, w->stored_value, err);
+}
+
 enum status mvcc_supersede(struct engine_editor *ed, struct bytes key, struct bytes value,
                            struct err *err)
 {
     struct write w = write_of(ed, key, value);
-    struct mvcc_version newest;
-    enum status st;
 
-    if (!atomic_load(&w.c->e->layout.has_heads))
-        return put_old_form(&w, err);
-    st = find_newest(&w, &newest, err);
-    if (st != ST_OK)
-        return st == ST_NOTFOUND ? put_first_head(&w, false, err) : st;
-    if (!mvcc_has_head_form(&newest)) /* H4 */
-        return w.ts > newest.ts || MUTATED(late_head_hides_old_form) ? put_first_head(&w, true, err)
-                                                                     : put_old_form(&w, err);
-    if (w.ts >= newest.ts || MUTATED(late_write_replaces_head))
-        return replace_head(&w, &newest, err);
-    st = put_late(&w, newest, err);
-    return st != ST_OK ? st : list_if_stub(&w, value, err);
+    return store(&w, err);
+}
+
+enum status mvcc_supersede_run(struct engine_editor *ed, const struct pack_row *rows, size_t n,
+                               struct err *err)
+{
+    uint8_t key[PACK_KEY_MAX + MVCC_SUFFIX], value[1 + PACK_VALUE_MAX] = {MVCC_VALUE};
+    enum status st = ST_OK;
+
+    for (size_t i = 0, end = 0; st == ST_OK && i < n;) {
+        const struct pack_row *row = &rows[i];
+        struct write w;
+
+        while (end < n && rows[end].ts == row->ts) /* a write has one timestamp */
+            end++;
+        memcpy(key, row->key.ptr, row->key.len);
+        mvcc_put_suffix(key + row->key.len, row->ts);
+        memcpy(value + 1, row->value.ptr, row->value.len);
+        w = write_of(ed, bytes_of(key, row->key.len + MVCC_SUFFIX),
+                     bytes_of(value, 1 + row->value.len));
+        w.rows = row;
+        w.n_rows = end - i;
+        st = store(&w, err);
+        i += w.n_stored;
+    }
+    return st;
 }
 
 enum status mvcc_add_edit(struct engine_txn *x, struct engine_edit edit, struct bytes key,

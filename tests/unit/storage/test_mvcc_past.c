@@ -380,6 +380,78 @@ static void bulk_update_and_growth_cut_a_pack(void **state)
     row_store_close(s);
 }
 
+static void run_of_updates_rewrites_each_pack_once(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_WIREDTIGER);
+
+    (void)state;
+    load(s, 0, 640, 1, 10);
+    s->n_moves = 0;
+    load(s, 30, 600, 1, 20);
+    assert_in_range(s->n_moves, 10, 60);
+    load(s, 0, 640, 3, 30);
+    load(s, 0, 640, 3, 30); /* a replay adds no version */
+    assert_in_range(moves_of_scan(s, 640), 10, 25);
+    for (int row = 0; row < 640; row++) {
+        const tstamp second = row >= 30 && row < 600 ? 20 : 10;
+
+        assert_int_equal(get(s, row, 30), row % 3 == 0 ? 30 : second);
+        assert_int_equal(get(s, row, 29), second);
+        assert_int_equal(get(s, row, 19), 10);
+    }
+    assert_int_equal(collect(s, all, 30), 570 + 214);
+    row_store_close(s);
+}
+
+/* Row 6 has a later version than the run, and the odd rows from 21 on are new. */
+static void run_of_updates_stops_at_late_and_new_rows(void **state)
+{
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+
+    (void)state;
+    load(s, 0, 60, 2, 10);
+    put(s, 6, 30);
+    load(s, 0, 12, 2, 20);
+    load(s, 20, 30, 1, 20);
+    for (int row = 0; row < 60; row++) {
+        const tstamp first = row % 2 == 0 ? 10 : 0;
+        const bool is_updated = row < 12 ? first != 0 : row >= 20 && row < 30;
+
+        assert_int_equal(get(s, row, 19), first);
+        assert_int_equal(get(s, row, 29), is_updated ? 20 : first);
+    }
+    assert_int_equal(get(s, 6, 30), 30);
+    row_store_close(s);
+}
+
+static void run_of_growing_rows_cuts_its_pack(void **state)
+{
+    static const uint8_t wide[PACK_VALUE_MAX];
+    struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
+    struct key keys[PACK_ROWS_MAX];
+    struct mvcc_packer packer;
+    struct engine_txn *x;
+
+    (void)state;
+    load(s, 0, PACK_ROWS_MAX, 1, 10);
+    OK(engine_begin(s->e, &x, NULL));
+    mvcc_packer_init(&packer, s->e, x);
+    for (int row = 0; row < PACK_ROWS_MAX; row++) {
+        keys[row] = key_of(1, row);
+        OK(mvcc_packer_put(&packer,
+                           (struct pack_row){bytes_of(keys[row].b, sizeof keys[row]),
+                                             bytes_of(wide, sizeof wide), 20, 0},
+                           NULL));
+    }
+    OK(mvcc_packer_flush(&packer, NULL));
+    OK(engine_commit(x, ENGINE_NOSYNC, NULL));
+    assert_in_range(moves_of_scan(s, PACK_ROWS_MAX),
+                    PACK_ROWS_MAX * sizeof wide / (2 * (size_t)PACK_BYTES), 40);
+    for (int row = 0; row < PACK_ROWS_MAX; row++)
+        assert_int_equal(get(s, row, 19), 10);
+    row_store_close(s);
+}
+
 static void rows_between_those_of_a_pack_are_found(void **state)
 {
     struct row_store *s = open_with_heads(ROWS_IN_MEMORY);
@@ -558,6 +630,9 @@ int main(void)
         cmocka_unit_test(updated_rows_stay_in_their_pack),
         cmocka_unit_test(late_write_cuts_its_pack),
         cmocka_unit_test(bulk_update_and_growth_cut_a_pack),
+        cmocka_unit_test(run_of_updates_rewrites_each_pack_once),
+        cmocka_unit_test(run_of_updates_stops_at_late_and_new_rows),
+        cmocka_unit_test(run_of_growing_rows_cuts_its_pack),
         cmocka_unit_test(rows_between_those_of_a_pack_are_found),
         cmocka_unit_test(clearing_spares_the_neighbours_in_a_pack),
         cmocka_unit_test(pack_is_cut_out_of_the_tombstone_span_cache),
