@@ -76,6 +76,9 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
     if (f->n_settings > 0)
         frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
     for (size_t i = 0; i < f->n_settings; i++) {
+        /* As in PostgreSQL, the role that the body runs as must be allowed to make the setting. */
+        if (!s->env.user->superuser && settings_is_restricted(f->settings[i].name))
+            return settings_deny(f->settings[i].name, err);
         TRY(restriction_save_setting(s, f->settings[i].name, f->settings[i].value, err));
         TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
                               &frame->overrides[i], err));

@@ -30,3 +30,28 @@ SELECT 'log_statement=ddl' = ANY (rolconfig), rolconfig = useconfig FROM pg_role
 ALTER ROLE setter RESET ALL;
 SELECT count(*) FROM pg_db_role_setting WHERE setrole = 'setter'::regrole;
 DROP ROLE setter;
+-- A SET clause needs the privilege of the role that the function runs as.
+CREATE ROLE caller;
+CREATE FUNCTION as_invoker() RETURNS text LANGUAGE sql SET session_replication_role = replica AS $$SELECT current_setting('session_replication_role')$$;
+CREATE FUNCTION as_definer() RETURNS text LANGUAGE sql SECURITY DEFINER SET session_replication_role = replica AS $$SELECT current_setting('session_replication_role')$$;
+CREATE FUNCTION handed_over() RETURNS text LANGUAGE sql SECURITY DEFINER SET session_replication_role = replica AS $$SELECT current_setting('session_replication_role')$$;
+ALTER FUNCTION handed_over OWNER TO caller;
+CREATE FUNCTION around() RETURNS text LANGUAGE sql SECURITY DEFINER AS 'SELECT as_invoker()';
+CREATE PROCEDURE quietly() LANGUAGE plpgsql SET lock_timeout = '1s' SET log_statement = 'none' AS 'BEGIN END';
+CREATE FUNCTION fired() RETURNS trigger LANGUAGE plpgsql SET log_statement = 'none' AS 'BEGIN RETURN NEW; END';
+CREATE TABLE firing (a int);
+CREATE TRIGGER fires BEFORE INSERT ON firing FOR EACH ROW EXECUTE FUNCTION fired();
+GRANT INSERT ON firing TO caller;
+SELECT as_invoker(), as_definer();
+SELECT handed_over();
+INSERT INTO firing VALUES (1);
+SET ROLE caller;
+SELECT as_invoker();
+SELECT as_definer(), around();
+CALL quietly();
+SHOW lock_timeout;
+INSERT INTO firing VALUES (2);
+RESET ROLE;
+DROP TABLE firing;
+DROP ROUTINE as_invoker, as_definer, handed_over, around, quietly, fired;
+DROP ROLE caller;
