@@ -12,8 +12,8 @@
 #include "sql/types/type_name.h"
 #include "sql/types/type_spelling.h"
 
-/* A definition that is printed needs only the columns of the views that it reads. Expanding those
- * can take exponential time. */
+/* A definition that is printed or loaded needs only the columns of the views that it reads.
+ * Expanding those can take exponential time. */
 static struct query *columns_as_nulls(struct binder *b, const struct object *view)
 {
     const struct view_def *v = view->view;
@@ -44,7 +44,7 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
     enum status st = ST_OK;
 
     TRY(field_pins_check(b->opts->catalog, view, err));
-    if (opts->as_written) {
+    if (opts->as_written || opts->hollow_views) {
         *out = rte_of_query(b, k, columns_as_nulls(b, view));
         return ST_OK;
     }
@@ -226,8 +226,11 @@ static enum status find_why_read_only(const struct bind_options *opts, const str
                                       const char **out, struct err *err)
 {
     struct func_env env = *opts->env;
-    struct bind_options own = {
-        .catalog = opts->catalog, .env = &env, .mem = opts->mem, .as_written = opts->as_written};
+    struct bind_options own = {.catalog = opts->catalog,
+                               .env = &env,
+                               .mem = opts->mem,
+                               .as_written = opts->as_written,
+                               .hollow_views = opts->hollow_views};
     struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
     struct bound bound = {.query = &(struct query){0}};
     bool plain = s->order_by.n == 0;

@@ -99,7 +99,7 @@ static enum status find_call(struct change *c, const struct qual_name *name, enu
                              size_t n, struct aggregate_call *out, struct bx **out_bound,
                              struct err *err)
 {
-    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->named);
     const struct func *f;
     enum status st = ST_OK;
 

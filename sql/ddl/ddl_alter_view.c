@@ -66,7 +66,7 @@ static enum status given_twice(const struct table_option *o, struct err *err)
 static enum status set_options(struct change *c, const struct table_options *options,
                                struct view_def *io, struct err *err)
 {
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->catalog);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < options->n; i++) {
@@ -112,7 +112,7 @@ static enum status reset_options(const struct table_options *options, struct vie
 static enum status set_default(struct change *c, const struct object *view,
                                const struct alter_action *x, struct view_def *io, struct err *err)
 {
-    const struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    const struct bind_options opts = ddl_storing_options(c, c->catalog);
     struct column *column = ddl_own_view_columns(c, io), *end = column + io->n_columns;
 
     while (column < end && strcmp(column->name, x->name.name) != 0)

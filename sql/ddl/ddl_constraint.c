@@ -128,7 +128,7 @@ enum status ddl_add_check(struct change *c, struct table *t, const char *name, s
                           bool not_valid, struct err *err)
 {
     struct bind_uses uses = {0};
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->catalog);
     bool *used = arena_zalloc(c->mem, t->n_columns + 1);
     struct constraint k = {.name = name, .kind = CONSTRAINT_CHECK, .not_valid = not_valid};
     struct expr *copy;

@@ -139,8 +139,7 @@ out:
 
 enum status ddl_set_default(struct building *b, struct column *c, struct expr *e, struct err *err)
 {
-    struct bind_options opts = {
-        .catalog = b->c->named, .env = b->c->env->env, .mem = b->c->mem, .params = NULL};
+    struct bind_options opts = ddl_storing_options(b->c, b->c->named);
 
     if (expr_names_column(e, NULL))
         return reject_at(err, e->pos, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -44,7 +44,7 @@ static enum status add_check(struct work *w, const char *name, struct expr *e, b
                              struct err *err)
 {
     struct bind_uses uses = {0};
-    struct bind_options opts = {.catalog = w->c->catalog, .env = w->c->env->env, .mem = w->c->mem};
+    struct bind_options opts = ddl_storing_options(w->c, w->c->catalog);
     struct expr *copy;
     struct bx *bound;
     enum status st = ST_OK;
@@ -70,7 +70,7 @@ out:
 
 static enum status set_default(struct work *w, struct expr *e, struct err *err)
 {
-    struct bind_options opts = {.catalog = w->c->catalog, .env = w->c->env->env, .mem = w->c->mem};
+    struct bind_options opts = ddl_storing_options(w->c, w->c->catalog);
 
     return kept_value(&opts, e, w->d.base, w->d.typmod, &w->d.default_sql, err);
 }

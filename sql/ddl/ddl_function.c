@@ -326,7 +326,7 @@ static enum status check_arg(const struct function_def *f, size_t i, struct err 
 static enum status make_args(struct change *c, const struct function_name *name,
                              struct function_def *out, struct err *err)
 {
-    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->named);
     enum status st = ST_OK;
 
     TRY(resolve_args(c, name, out, err));
@@ -490,6 +490,14 @@ bool ddl_checks_bodies(const struct change *c)
     return routine_bodies_are_checked(c->env->env);
 }
 
+struct bind_options ddl_storing_options(const struct change *c, const struct catalog *catalog)
+{
+    return (struct bind_options){.catalog = catalog,
+                                 .env = c->env->env,
+                                 .mem = c->mem,
+                                 .hollow_views = !ddl_checks_bodies(c)};
+}
+
 static enum status taken(const struct object *o, struct err *err)
 {
     return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_FUNCTION,
@@ -579,7 +587,7 @@ out:
 
 static enum status create(struct change *c, const struct function_stmt *s, struct err *err)
 {
-    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->named);
     struct func_env unguarded = *c->env->env;
     struct function_def f = {
         .gives_rows = s->gives_rows,

@@ -384,6 +384,9 @@ enum status ddl_rename(struct change *c, const void *stmt, struct err *err) MRD_
 
 /* Is check_function_bodies on? */
 bool ddl_checks_bodies(const struct change *c);
+/* Returns the options for a definition that is bound only to be checked and stored. A dump or a
+ * restore must bring back even a view that has become too large to run, and whatever needs it. */
+struct bind_options ddl_storing_options(const struct change *c, const struct catalog *catalog);
 /* ddl_sequence.c */
 enum status ddl_delete_sequence_state(struct change *c, const struct object *o,
                                       struct err *err) MRD_CHECKED;

@@ -38,7 +38,7 @@ static bool has_same_types(const struct view_def *a, const struct view_def *b)
 enum status ddl_define_matview(struct change *c, const struct create_as_stmt *s, struct table *t,
                                struct err *err)
 {
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->catalog);
     struct txn_patience how = ddl_patience(c->env);
     struct view_def *query = arena_zalloc(c->mem, sizeof *query);
     enum status st = ST_OK;

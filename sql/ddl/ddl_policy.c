@@ -97,7 +97,7 @@ out:
 static enum status set_condition(struct change *c, const struct object *table, struct expr *e,
                                  const struct view_def **io, struct err *err)
 {
-    struct bind_options opts = {.catalog = c->named, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->named);
 
     return e == NULL ? ST_OK : bind_new_policy_condition(&opts, table, e, io, err);
 }

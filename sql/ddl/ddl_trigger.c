@@ -286,7 +286,7 @@ out:
 static enum status define(struct change *c, const struct trigger_stmt *s,
                           const struct object *relation, struct trigger *out, struct err *err)
 {
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->catalog);
     const char **args = arena_alloc(c->mem, (s->args.n + 1) * sizeof *args);
     const struct object *referenced = NULL;
     enum status st;

@@ -109,6 +109,46 @@ static bool needs(const struct catalog *c, const struct view_def *v, uint32_t id
     return is_needed;
 }
 
+static void add_read_views(const struct catalog *c, const struct view_def *v, struct uses *io)
+{
+    struct uses all = {.lists = true};
+
+    add_needs(v, &all);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)all.rows[i]);
+
+        if (o != NULL && o->view != NULL)
+            uses_add(io, o->id);
+    }
+    uses_fini(&all);
+}
+
+/* Binding refuses a chain that is too long, unless it has left the views below hollow. Only a
+ * superuser may load one, which an earlier release has stored. */
+static enum status check_chain(const struct change *c, const struct view_def *v, struct err *err)
+{
+    struct uses level = {.lists = true};
+    bool is_too_long;
+
+    add_read_views(c->catalog, v, &level);
+    for (unsigned depth = 1; depth < BIND_LEVELS_MAX && level.n > 0; depth++) {
+        struct uses below = {.lists = true};
+
+        for (size_t i = 0; i < level.n; i++) {
+            const struct object *o = catalog_object_by_id(c->catalog, (uint32_t)level.rows[i]);
+
+            add_read_views(c->catalog, o->view, &below);
+        }
+        uses_fini(&level);
+        level = below;
+    }
+    is_too_long = level.n > 0;
+    uses_fini(&level);
+    return is_too_long ? err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                                 "queries are nested more than %d deep", BIND_LEVELS_MAX)
+                       : ST_OK;
+}
+
 static enum status replace(struct change *c, const struct object *old, struct view_def *v,
                            struct err *err)
 {
@@ -146,7 +186,7 @@ const struct object *ddl_view_to_replace(const struct change *c, const struct qu
 enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
 {
     const struct view_stmt *s = stmt;
-    struct bind_options opts = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bind_options opts = ddl_storing_options(c, c->catalog);
     const struct object *old = ddl_view_to_replace(c, &s->name);
     struct view_def v = {0};
     struct object o = {
@@ -155,6 +195,8 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     enum status st = ST_OK;
 
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
+    if (opts.hollow_views && !ddl_is_free(c))
+        TRY(check_chain(c, &v, err));
     v.check = s->check;
     TRY(ddl_first_view_options(c, &s->options, &v, err));
     if (old != NULL && s->replace && old->view != NULL && v.n_columns > old->view->n_columns)

@@ -1,6 +1,7 @@
 #include "sql/session/session_matview.h"
 
 #include "sql/bind/kept.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "txn/tables/table_locks.h"
@@ -9,7 +10,10 @@ enum status session_check_matview(struct session *s, const struct stmt *stmt, st
                                   const struct view_def **out, struct err *err)
 {
     const struct create_as_stmt *t = stmt->create_as;
-    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = mem};
+    struct bind_options opts = {.catalog = s->catalog,
+                                .env = &s->env,
+                                .mem = mem,
+                                .hollow_views = !routine_bodies_are_checked(&s->env)};
     struct view_def *query = arena_zalloc(mem, sizeof *query);
     enum status st = ST_OK;
 

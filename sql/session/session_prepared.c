@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/bind/portable.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
 #include "sql/parse/ast_explain.h"
@@ -530,6 +531,15 @@ static bool is_unportable(const struct session *s, const struct prepared *p, uns
     return n_unportable != count_before || (p->literal_pin != NULL && s->routines.frame != NULL);
 }
 
+/* A query that is planned only for its columns needs no privileges, and in a dump or a restore
+ * nothing of its views but their columns. */
+static void choose_checks(const struct session *s, const struct prepared *p,
+                          const struct bind_rights *rights, struct bind_options *io)
+{
+    io->rights = p->needs_no_rights ? NULL : rights;
+    io->hollow_views = p->needs_no_rights && !routine_bodies_are_checked(&s->env);
+}
+
 /* values NULL: a generic plan. */
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
@@ -559,7 +569,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     struct func_env pinned;
     enum status st = ST_OK;
 
-    bind.rights = p->needs_no_rights ? NULL : &rights;
+    choose_checks(s, p, &rights, &bind);
     if (p->literal_pin != NULL && literal_pin_use(s, p, catalog, &pinned))
         params.literal_env = &pinned;
     bind.past_source = past_source_of_insert(s, p);
