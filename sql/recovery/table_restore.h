@@ -202,6 +202,10 @@ enum status restore_verify_constraints(struct restore_run *run, struct err *err)
 enum status restore_prepare_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
 /* RT8, for the staged objects, in the session's transaction. */
 enum status restore_make_inert(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* table_restore_audit.c: gives the role of --audit its privileges on the staged copy of a table or
+ * view, or warns. The copy must have its final owner. */
+enum status restore_keep_audited(struct restore_run *run, const struct object *was,
+                                 struct err *err) MRD_CHECKED;
 /* table_restore_publish.c: gives the staged objects their names and dependents, in the session's
  * transaction. */
 enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD_CHECKED;

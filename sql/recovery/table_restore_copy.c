@@ -373,7 +373,8 @@ static enum status make_table_inert(const struct copy *c, struct err *err)
     if (c->run->request.kind == RESTORE_DATABASE) /* it is closed as a whole, and has no slots */
         return ST_OK;
     if (c->run->request.n_schemas == 0 && had_privileges(c))
-        warn(c, "grants no privileges");
+        warn(c, c->run->db->opts.audit != NULL ? "grants no privileges, other than for auditing"
+                                               : "grants no privileges");
     TRY(session_catalog(c->run->session, err));
     TRY(follow_original(c, err));
     TRY(session_catalog(c->run->session, err));
@@ -464,6 +465,13 @@ static const char *owner_change(struct restore_run *run, const struct object *wa
                         dump_ident(roles_name(now, NULL, original->owner), &run->mem));
 }
 
+/* Returns false if the object was skipped or left out. */
+static bool is_staged(struct restore_run *run, const struct object *was)
+{
+    return restore_namesake(run->named, catalog_object_by_id(run->named, was->id),
+                            run->session->catalog, &run->mem) != NULL;
+}
+
 /* Members of pg_read_all_data and pg_write_all_data may use any view, and would get past row-level
  * security with its owner's privileges. Types may hold code, so they keep their owners. */
 static enum status close_object(struct restore_run *run, const struct object *was, struct err *err)
@@ -473,8 +481,8 @@ static enum status close_object(struct restore_run *run, const struct object *wa
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    if (restore_namesake(run->named, named, run->session->catalog, &run->mem) == NULL)
-        return ST_OK; /* it was skipped or left out */
+    if (!is_staged(run, was))
+        return ST_OK;
     if (object_is_type(was))
         return restore_sql(run,
                            arena_printf(&run->mem, "REVOKE ALL ON %s %s FROM PUBLIC",
@@ -485,6 +493,8 @@ static enum status close_object(struct restore_run *run, const struct object *wa
         TRY(restore_sql(run, sql, err));
     if (was->view != NULL)
         TRY(drop_view_triggers(run, was, err));
+    if (was->view != NULL)
+        TRY(restore_keep_audited(run, was, err));
     if (was->view != NULL && !was->view->invoker)
         TRY(restore_sql(
             run, arena_printf(&run->mem, "ALTER VIEW %s SET (security_invoker = true)", name),
@@ -573,10 +583,13 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
              (o->sequence != NULL && o->sequence->owner == 0)) &&
             restore_has_schema(&run->request, o->schema))
             TRY(close_object(run, o, err));
+        if (o->view != NULL && run->request.kind == RESTORE_DATABASE && is_staged(run, o))
+            TRY(restore_keep_audited(run, o, err));
         if (!restore_stages_table(run, o))
             continue;
         c.staged = names_show_full(run->named, catalog_object_by_id(run->named, o->id), &run->mem);
         TRY(make_table_inert(&c, err));
+        TRY(restore_keep_audited(run, o, err));
     }
     if (run->request.kind != RESTORE_DATABASE)
         TRY(drop_forbidden_triggers(run, err));
