@@ -750,7 +750,10 @@ enum status routine_bind_query(const struct bind_options *opts, const struct obj
 const char *routine_query_text(const struct catalog *c, const struct func_env *session,
                                const struct object *o, struct arena *mem)
 {
-    struct func_env env = {.enums = &c->enums, .catalog = session->catalog};
+    struct func_env env = {.enums = &c->enums,
+                           .catalog = session->catalog,
+                           .cancel = session->cancel,
+                           .deadline_mono_ns = session->deadline_mono_ns};
     struct bind_options opts = {.catalog = c, .env = &env, .mem = mem};
     struct view_def shown = o->function->body;
     const struct view_def *body = &shown;

@@ -11,6 +11,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
+#include "sql/expr/constant_text.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
@@ -142,7 +143,7 @@ static void show_literals(const struct catalog *c, const struct bind_uses *uses,
         if (bind_literal_names(l->type) &&
             datum_input(l->type, bytes_str(l->text), index_names_env(how, l->type, mem), mem, &v,
                         NULL) == ST_OK)
-            own(l->at)->konst.value.s = datum_output(&v, env, mem);
+            (void)constant_text(&v, env, mem, &own(l->at)->konst.value.s); /* or the numbers stay */
     }
 }
 

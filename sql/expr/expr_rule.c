@@ -6,6 +6,7 @@
 
 #include "sql/catalog/collations.h"
 #include "sql/catalog/names.h"
+#include "sql/expr/constant_text.h"
 #include "sql/expr/expr_shape.h"
 #include "sql/func/agg_within.h"
 #include "sql/func/func_array.h"
@@ -105,7 +106,10 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
         put(p, e->konst.b ? "true" : "false");
         return;
     }
-    text = datum_output(&e->konst, p->text.env, p->mem);
+    if (!constant_text(&e->konst, p->text.env, p->mem, &text)) {
+        fail(p);
+        text = datum_text(&e->konst, p->mem);
+    }
     /* What reads as a number of this type needs no more. */
     named = !(e->type == TYPE_INT4 && isdigit(text.ptr[0])) &&
             !(e->type == TYPE_NUMERIC && isdigit(text.ptr[0]) &&
