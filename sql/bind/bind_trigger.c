@@ -129,16 +129,23 @@ out:
     return st;
 }
 
-const char *trigger_when_as_written(const struct catalog *c, const struct object *relation,
-                                    const struct trigger *t, struct arena *mem)
+const char *trigger_when_as_written(const struct bind_options *opts, const struct object *relation,
+                                    const struct trigger *t)
 {
-    struct renaming names = {.table = table_of(c, relation, mem)};
+    struct renaming names = {.table = table_of(opts->catalog, relation, opts->mem)};
+    struct bind_uses uses = {0};
+    struct bind_options with_uses = *opts;
+    struct condition c;
     struct expr *e;
+    struct bx *bound;
 
-    if (sql_parse_kept_expr(t->when_sql, mem, &e, NULL) != ST_OK)
+    if (sql_parse_kept_expr(t->when_sql, opts->mem, &e, NULL) != ST_OK)
         return t->when_sql;
     expr_each_column(e, id_to_name, &names);
-    return deparse_expr(e, mem);
+    with_uses.uses = &uses;
+    if (bind_when(&c, &with_uses, names.table, e, &bound, NULL) == ST_OK)
+        kept_show_names(opts->catalog, opts->env, &uses, opts->mem);
+    return deparse_expr(e, opts->mem);
 }
 
 static enum status refuse_reference(const char *message, struct err *err)

@@ -147,6 +147,14 @@ static void show_literals(const struct catalog *c, const struct bind_uses *uses,
     }
 }
 
+void kept_show_names(const struct catalog *c, const struct func_env *session,
+                     const struct bind_uses *uses, struct arena *mem)
+{
+    show_literals(c, uses, session, mem);
+    for (size_t i = 0; i < uses->n; i++)
+        show_name(c, session->path, &uses->items[i], mem);
+}
+
 const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem)
 {
@@ -156,9 +164,7 @@ const char *kept_value_show(const struct catalog *c, const struct func_env *sess
 
     if (text == NULL || read(c, session->catalog, text, mem, &e, &uses) != ST_OK)
         return names_show_types(c, path, text, mem);
-    show_literals(c, &uses, session, mem);
-    for (size_t i = 0; i < uses.n; i++)
-        show_name(c, path, &uses.items[i], mem);
+    kept_show_names(c, session, &uses, mem);
     return names_show_types(c, path, deparse_expr(e, mem), mem);
 }
 

@@ -19,7 +19,10 @@ enum status kept_value(const struct bind_options *opts, const struct expr *e, en
 enum status kept_copy(const struct expr *e, struct arena *mem, struct expr **out,
                       struct err *err) MRD_CHECKED;
 void kept_settle(const struct bind_uses *uses, struct arena *mem);
-/* The same as people write it, with the names of today. */
+/* Undoes that for the objects that literals name, in the tree whose binding has noted `uses`. */
+void kept_show_names(const struct catalog *c, const struct func_env *session,
+                     const struct bind_uses *uses, struct arena *mem);
+/* A stored value as people write it, with the names of today. */
 const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem);
 

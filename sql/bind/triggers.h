@@ -40,8 +40,8 @@ enum status bind_trigger_when(const struct bind_options *opts, const struct obje
                               const struct trigger *t, struct bx **out,
                               struct err *err) MRD_CHECKED;
 /* Returns the stored condition with today's names of its columns, in mem. */
-const char *trigger_when_as_written(const struct catalog *c, const struct object *relation,
-                                    const struct trigger *t, struct arena *mem);
+const char *trigger_when_as_written(const struct bind_options *opts, const struct object *relation,
+                                    const struct trigger *t);
 /* Checks the condition of a new trigger, and sets io->when_sql and io->when_columns. */
 enum status bind_new_trigger_when(const struct bind_options *opts, const struct object *relation,
                                   const struct expr *when, struct trigger *io,

@@ -1,6 +1,7 @@
 /* Expressions and definitions as pg_get_expr(), pg_get_constraintdef() and pg_get_indexdef() write them. */
 #include "base/text.h"
 #include "sql/bind/citext_operators.h"
+#include "sql/bind/kept.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
@@ -94,6 +95,32 @@ static const char *keep_only(const char *text, struct arena *mem, const struct a
     return buf_finish(&copy, mem);
 }
 
+/* The stored text has the numbers of the objects that its literals name, which mean others after a
+ * restore. They stay only if the names would make the statement too large to be loaded. */
+static const char *with_object_names(const struct pg_text_source *from, const struct table *t,
+                                     const char *sql, enum sql_type want)
+{
+    enum { LOADABLE_BYTES = 32 * 1024 * 1024 };
+    const struct arena_mark mark = arena_mark(from->mem);
+    struct bind_uses uses = {0};
+    const struct bind_options opts = {.catalog = from->catalog,
+                                      .env = from->env,
+                                      .mem = from->mem,
+                                      .uses = &uses,
+                                      .as_written = true};
+    const char *text = sql;
+    struct expr *e;
+    struct bx *bound;
+
+    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK &&
+        bind_over_row(&opts, t, e, want, -1, &bound, NULL) == ST_OK &&
+        (uses.n > 0 || uses.literals != NULL)) {
+        kept_show_names(from->catalog, from->env, &uses, from->mem);
+        text = deparse_expr(e, from->mem);
+    }
+    return keep_only(strlen(text) <= LOADABLE_BYTES ? text : sql, from->mem, &mark);
+}
+
 /* A kept text that cannot be read is shown as it is kept. If its function went with a column under
  * release 0.2.0, a dump gets NULL, which is no default and passes as a check. */
 static const char *print_noting(const struct pg_text_source *from, const struct table *t,
@@ -111,7 +138,8 @@ static const char *print_noting(const struct pg_text_source *from, const struct 
         text = keep_only(text, from->mem, &mark);
     if (text != NULL && !pg_text_is_unloadable(text, sql, false, from->mem))
         return text;
-    text = names_show_types(from->catalog, from->env->path, sql, from->mem);
+    text = names_show_types(from->catalog, from->env->path, with_object_names(from, t, sql, want),
+                            from->mem);
     return dump_is_reading(from->env) && strstr(text, "\"" NAMES_FUNCTION) != NULL ? "NULL" : text;
 }
 

@@ -57,8 +57,7 @@ static const char *condition_text(const struct pg_text_source *from, const struc
     text = names_show_types(c, from->env->path, buf_finish(&out, from->mem), from->mem);
     if (!pg_text_is_unloadable(text, t.when_sql, false, from->mem))
         return text;
-    return names_show_types(c, from->env->path, trigger_when_as_written(c, on, &t, from->mem),
-                            from->mem);
+    return names_show_types(c, from->env->path, trigger_when_as_written(&opts, on, &t), from->mem);
 }
 
 static const char *call_text(const struct pg_text_source *from, const struct trigger *t)
