@@ -10,6 +10,7 @@
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
@@ -270,6 +271,14 @@ static bool may_fail(const struct change *c, const struct object *changed, const
             ddl_check_owner(c, catalog_object_by_id(c->named, t->id), NULL) != ST_OK);
 }
 
+/* A copy has only borrowed the extension, so its tables must not keep that from the original. */
+static bool returns_extension(const struct change *c, const struct object *changed,
+                              const struct table *t)
+{
+    return changed->extension != NULL && changed->extension->schema == t->schema &&
+           extension_is_lent(c->named, changed);
+}
+
 static bool is_still_computed(const struct catalog *after, const struct table *t,
                               const struct column *k)
 {
@@ -333,6 +342,11 @@ enum status ddl_check_meanings(const struct change *c, const struct object *chan
                            "table %s has values that were computed with an earlier %s of this "
                            "name; run CHECK TABLE",
                            t->name, object_kind_name(changed->kind));
+            else if (now == 0 && returns_extension(c, changed, t))
+                ddl_notice(c->env, SQLSTATE_WARNING, "WARNING",
+                           "table %s.%s of the copy cannot be written any more, because an index "
+                           "or a generated column needs extension %s in that schema",
+                           t->schema_name, t->name, changed->name);
             else
                 TRY(refuse_change(changed, t, err));
         }

@@ -197,6 +197,39 @@ out:
     return st;
 }
 
+/* Ends the savepoint of a part. A refusal is undone and becomes a warning, which has no detail,
+ * since that may show values. */
+static enum status end_attempt(struct restore_run *run, enum status st, const struct dependent *d,
+                               const char *outcome, struct err *err)
+{
+    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
+        restore_warn(run, "%s %s: %s", d->shown, outcome, err->msg);
+        st = restore_sql(run, "ROLLBACK TO dependent", err);
+    }
+    return st == ST_OK ? restore_sql(run, "RELEASE dependent", err) : st;
+}
+
+/* If something in use holds the extension in the copy, the restored objects use it there. */
+static enum status reclaim_extension(struct restore_run *run, const struct object *was,
+                                     const char *schema, struct err *err)
+{
+    const struct catalog *now = run->session->catalog;
+    const struct dependent d = {.shown = arena_printf(&run->mem, "extension %s", was->name)};
+    const char *outcome = arena_printf(
+        &run->mem, "stays in schema %s, whose drop would take the restored columns that use it",
+        extension_schema_name(now, extension_installed(now, was->extension->of)));
+    enum status st;
+
+    TRY(restore_sql(run, "SAVEPOINT dependent", err));
+    st = restore_sql_with_warnings(run,
+                                   arena_printf(&run->mem, "ALTER EXTENSION %s SET SCHEMA %s",
+                                                dump_ident(was->name, &run->mem), schema),
+                                   err);
+    st = end_attempt(run, st, &d, outcome, err);
+out:
+    return st;
+}
+
 /* A copy of the schema has installed them meanwhile. */
 static enum status reclaim_extensions(struct restore_run *run, uint32_t schema, const char *name,
                                       struct err *err)
@@ -208,15 +241,8 @@ static enum status reclaim_extensions(struct restore_run *run, uint32_t schema, 
         if (o->extension == NULL || o->extension->schema != schema)
             continue;
         TRY(session_catalog(run->session, err));
-        if (!restore_reclaims_extension(&run->request, run->session->catalog, o))
-            continue;
-        st = restore_sql(run,
-                         arena_printf(&run->mem, "ALTER EXTENSION %s SET SCHEMA %s",
-                                      dump_ident(o->name, &run->mem), name),
-                         err);
-        if (st == ST_REJECT)
-            (void)err_hint(err, "A copy has borrowed extension %s. Drop that copy first.", o->name);
-        TRY(st);
+        if (restore_reclaims_extension(&run->request, run->session->catalog, o))
+            TRY(reclaim_extension(run, o, name, err));
     }
 out:
     return st;
@@ -283,18 +309,6 @@ static enum status complete_partitions(const struct published *p, const struct d
         st = restore_sql(run, sql, err);
 out:
     return st;
-}
-
-/* Ends the savepoint of a part. A refusal is undone and becomes a warning, which has no detail,
- * since that may show values. */
-static enum status end_attempt(struct restore_run *run, enum status st, const struct dependent *d,
-                               const char *outcome, struct err *err)
-{
-    if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
-        restore_warn(run, "%s %s: %s", d->shown, outcome, err->msg);
-        st = restore_sql(run, "ROLLBACK TO dependent", err);
-    }
-    return st == ST_OK ? restore_sql(run, "RELEASE dependent", err) : st;
 }
 
 static enum status warn_if_not_valid(struct restore_run *run, const struct dependent *d,

@@ -372,6 +372,19 @@ static void omit_if_types_differ(struct restore_run *run, const struct object *m
         omit(run, matview, why.msg);
 }
 
+/* It goes by the same catalog as the guard, which lets these objects pass. */
+static void omit_if_extension_is_missing(struct restore_run *run, const struct object *o)
+{
+    const struct dump_options then = {.catalog = run->then, .mem = &run->mem};
+    const struct restore_check c = {
+        .request = &run->request, .then = &then, .now = run->guard.before};
+    const struct object *was = catalog_object_by_id(run->then, o->id);
+    const struct object *missing = was != NULL ? restore_missing_extension(&c, was) : NULL;
+
+    if (missing != NULL)
+        omit(run, o, arena_printf(&run->mem, "extension %s is not installed", missing->name));
+}
+
 /* With another column, a policy or view might show what it hid. */
 enum status script_close_captured(const struct staged *g, struct err *err)
 {
@@ -382,6 +395,8 @@ enum status script_close_captured(const struct staged *g, struct err *err)
     for (size_t i = 0; st == ST_OK && run->request.kind == RESTORE_TABLES && i < g->script.n; i++) {
         struct dump_statement *s = &g->script.items[i];
 
+        if (s->of != NULL && is_optional(s->of) && !script_is_omitted(g, s))
+            omit_if_extension_is_missing(run, s->of);
         if (s->policy != NULL && capture_in(run, s->policy).is_column)
             close_policy(run, s, why);
         else if (s->policy != NULL && capture_in(run, s->policy).is_gone)

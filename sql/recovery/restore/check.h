@@ -46,6 +46,11 @@ enum status restore_check_needs(const struct restore_check *c, const struct obje
 enum status restore_check_stored_types(const struct table *was, const struct table *is,
                                        struct err *err) MRD_CHECKED;
 
+/* Returns an extension that the source's view or function needs and that is not installed, or NULL.
+ * The job must leave the object out untried, because anybody's objects may have those names. */
+const struct object *restore_missing_extension(const struct restore_check *c,
+                                               const struct object *o);
+
 /* Does a restored schema take its extension `was` back from a copy that has it in `now`? */
 bool restore_reclaims_extension(const struct restore_spec *r, const struct catalog *now,
                                 const struct object *was);

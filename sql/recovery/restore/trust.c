@@ -221,6 +221,26 @@ out:
     return st;
 }
 
+const struct object *restore_missing_extension(const struct restore_check *c,
+                                               const struct object *o)
+{
+    const struct restore_spec *r = c->request;
+    const struct catalog *then = c->then->catalog;
+    const struct refs all = refs_of(then, o);
+
+    if (o->view == NULL && o->function == NULL &&
+        !(object_is_matview(o) && (r->dependents || r->n_schemas > 0)))
+        return NULL;
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *was = ref_target(then, o, &all.items[i]);
+
+        if (was != NULL && was->extension != NULL && !restore_creates(r, then, was) &&
+            extension_installed(c->before != NULL ? c->before : c->now, was->extension->of) == NULL)
+            return was;
+    }
+    return NULL;
+}
+
 enum status check_trust(const struct restore_check *c, const struct object *o, struct err *err)
 {
     const struct catalog *then = c->then->catalog;
@@ -228,6 +248,8 @@ enum status check_trust(const struct restore_check *c, const struct object *o, s
     const struct row_policies policies = row_policies_of(then, o->id);
     enum status st;
 
+    if (restore_missing_extension(c, o) != NULL)
+        return ST_OK;
     TRY(check_references(c, o, o, refs_of(then, o), err));
     for (size_t i = 0; i < triggers.n; i++)
         TRY(check_references(c, o, triggers.items[i], refs_of(then, triggers.items[i]), err));
