@@ -537,7 +537,7 @@ enum status leader_lock_row(struct leader *l, struct leader_ref *ref, struct byt
 
     memcpy(p, key.ptr, key.len);
     p[key.len] = p[key.len + 1] = 0;
-    leader_begin(w);
+    w->parked = w->moved = false; /* w->row stays for the read that follows */
     leader_lock_mu(l);
     st = leader_find_locked(l, ref, &x, err);
     if (st == ST_OK) {

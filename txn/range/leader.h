@@ -123,6 +123,11 @@ struct leader_wait {
     bool listed;
     bool
         looked; /* a locking scan has waited for what was pending in its range, and does so once only */
+    /* The row that leader_get_at() has just found at t, for a lock on it that follows at once. */
+    struct leader_row {
+        struct bytes key, value; /* borrowed; an empty key: there is no row */
+        tstamp t, ts;
+    } row;
 };
 /* Parked, but not on a lock, or woken by now: false, and it stays so. True: it waits no more, and wake will not run. */
 bool leader_gives_up_lock(struct leader *l, struct leader_wait *w);

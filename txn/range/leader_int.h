@@ -283,6 +283,7 @@ enum status leader_check_writes_locked(const struct leader *l, const struct lead
 static inline void leader_begin(struct leader_wait *w) /* of each operation */
 {
     w->parked = w->moved = false;
+    w->row.key.len = 0;
 }
 
 /* ST_OK if this node leads; the errors that every operation begins with. */

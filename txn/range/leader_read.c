@@ -129,11 +129,20 @@ static struct tablet *tablet_of(const struct leader *l)
     return group_tablet(l->o.group);
 }
 
+/* T35. The key is locked and has no pending write. A write is applied before it stops being pending,
+ * so if the tablet has applied nothing above t, the version at t is the newest. */
+static bool is_newest(const struct leader *l, const struct leader_row *row, struct bytes key)
+{
+    return row->key.len > 0 && bytes_eq(row->key, key) &&
+           (tablet_applied_ts(tablet_of(l)) <= row->t || MUTATED(snapshot_row_taken_for_newest));
+}
+
 enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct bytes key,
                               enum lock_mode mode, struct leader_wait *w, struct arena *mem,
                               struct bytes *out_value, tstamp *out_ts, struct mvcc_read *io_seen,
                               struct err *err)
 {
+    const struct leader_row row = w->row;
     enum status st;
     enum status held;
 
@@ -146,7 +155,11 @@ enum status leader_locked_get(struct leader *l, struct leader_ref *ref, struct b
              : handed_value(l, ref, key, w, mem, out_value, out_ts, io_seen);
     if (w->parked)
         return ST_RETRY;
-    if (st == ST_RETRY) {
+    if (st == ST_RETRY && is_newest(l, &row, key)) {
+        *out_value = row.value;
+        *out_ts = row.ts;
+        st = ST_OK;
+    } else if (st == ST_RETRY) {
         TRY(tablet_expose_key(tablet_of(l), TSTAMP_MAX, key, err));
         st = mvcc_get(l->o.engine, key, TSTAMP_MAX, mem, out_value, out_ts, io_seen, err);
     }
@@ -660,6 +673,9 @@ enum status leader_get_at(struct leader *l, struct bytes key, tstamp t, struct l
         goto out;
     covered = still_covers(l, began, t, key, bytes_of(NULL, 0), w, err);
     st = covered != ST_OK ? covered : st;
+    /* The forwarding note is not kept, so a row that may have one is read again. */
+    if (st == ST_OK && io_seen->moved != NULL && io_seen->moved->len == 0)
+        w->row = (struct leader_row){key, *out_value, t, *out_ts};
 out:
     return st;
 }

@@ -1,6 +1,7 @@
 /* Reads of read-write transactions that take no locks, at every isolation level, on all nodes: T19. */
 #include "txn/gateway/row_locks.h"
 #include "txn/range/leader_rows.h"
+#include "txn/space_int.h"
 #include "txn_fixture.h"
 
 static struct txn *begin_at(size_t node, enum txn_isolation level)
@@ -310,6 +311,57 @@ static void row_that_is_gone_leaves_its_successor_locked(void **state)
     arena_fini(&mem);
 }
 
+/* Locks a row, and returns the number of versions that the leader has read for that. */
+static uint64_t lock_row(struct txn *t, const char *key, enum txn_lock lock, const char *expected)
+{
+    const uint64_t before = t->seen.n_versions;
+    struct mvcc_item item = {.key = bytes_str(key)};
+    struct arena mem;
+    struct err err;
+    size_t n;
+
+    arena_init(&mem, 0);
+    must(txn_lock_rows(t, &item, 1, &(struct txn_locking){.lock = lock}, &mem, &n, &err), &err);
+    assert_true(item.found && bytes_eq(item.value, bytes_str(expected)));
+    arena_fini(&mem);
+    return t->seen.n_versions - before;
+}
+
+/* Any command that the tablet applies meanwhile causes a second read, so it takes several tries. */
+static void lock_reads_an_unchanged_row_once(void **state)
+{
+    (void)state;
+    put_surely(world_space(&w, 0), "once", "1");
+    for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
+        uint64_t n_read = 0;
+
+        for (int tries = 0; tries < 100 && n_read != 1; tries++) {
+            struct txn *t = begin_at(i / 2, TXN_READ_COMMITTED);
+
+            n_read = lock_row(t, "once", i % 2 ? TXN_LOCK_ROW_AND_KEY : TXN_LOCK_EXCLUSIVE, "1");
+            txn_free(t);
+        }
+        assert_int_equal(n_read, 1);
+    }
+}
+
+static void lock_brings_a_version_above_the_snapshot(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
+        struct txn *t, *reader;
+
+        put_surely(world_space(&w, 0), "twice", "old");
+        t = begin_at(i / 2, TXN_READ_COMMITTED);
+        put_surely(world_space(&w, 0), "twice", "new");
+        reader = begin_at(0, TXN_READ_COMMITTED); /* it waits until the write is applied */
+        assert_reads(reader, "twice", TXN_LOCK_PLAIN, "new");
+        txn_free(reader);
+        (void)lock_row(t, "twice", i % 2 ? TXN_LOCK_ROW_AND_KEY : TXN_LOCK_EXCLUSIVE, "new");
+        txn_free(t);
+    }
+}
+
 static void nowait_gives_a_uniqueness_check_time_to_end(void **state)
 {
     const struct txn_locking how = {.lock = TXN_LOCK_EXCLUSIVE, .wait = TXN_FAILS};
@@ -349,6 +401,8 @@ int main(void)
         cmocka_unit_test(late_copy_of_an_unlock_releases_nothing),
         cmocka_unit_test(unlock_of_many_keys_keeps_the_older_locks),
         cmocka_unit_test(row_that_is_gone_leaves_its_successor_locked),
+        cmocka_unit_test(lock_reads_an_unchanged_row_once),
+        cmocka_unit_test(lock_brings_a_version_above_the_snapshot),
         cmocka_unit_test(nowait_gives_a_uniqueness_check_time_to_end),
     };
 
