@@ -527,7 +527,7 @@ enum status session_run(struct session *s, const char *text, const struct sql_si
     enum status st = ST_OK;
 
     session_start_call(s, sink);
-    activity_work(s->activity, text);
+    activity_work(s->activity, text, 0);
     s->text = text;
     arena_reset(&s->text_mem);
     (void)session_drop_prepared(s, "", NULL); /* as PostgreSQL does; mostly there is none */

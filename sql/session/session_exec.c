@@ -600,7 +600,7 @@ out:
     if (st == ST_OK && leases)
         session_cache_lease(s, a->p);
     /* A long statement must not commit under a lease that has run out. */
-    if (a->own && st == ST_OK)
+    if (a->own && st == ST_OK && s->mode == TXN_READ_WRITE)
         st = session_renew(s, err);
     if (a->held.mem->used > LEAVE_ROWS_BYTES || a->held.rest != NULL)
         s->last = false;

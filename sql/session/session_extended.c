@@ -35,6 +35,15 @@ static enum status fail_early(struct session *s, int64_t waited_ns, enum status 
     return fail(s, st, err);
 }
 
+/* Publishes the statement. session_start_clock() has just read the time, unless a transaction is
+ * open or a value has fixed its start. */
+static void show_work(struct session *s, const char *text)
+{
+    const bool is_fresh = s->txn == NULL && !s->clock_read;
+
+    activity_work(s->activity, text, is_fresh ? s->env.stmt_us : 0);
+}
+
 enum status session_prepare(struct session *s, const char *name, const char *text,
                             const enum sql_type *param_types, size_t n_params, struct err *err)
 {
@@ -45,7 +54,7 @@ enum status session_prepare(struct session *s, const char *name, const char *tex
 
     session_start_call(s, NULL);
     session_start_clock(s);
-    activity_work(s->activity, text);
+    show_work(s, text);
     if (name[0] == 0)
         (void)session_drop_prepared(s, name,
                                     NULL); /* also if the new text is none; mostly there is none */
@@ -429,7 +438,7 @@ enum status session_execute(struct session *s, const char *portal, uint64_t max_
     session_start_clock(s);
     *out_suspended = false;
     TRY(find_portal(s, portal, &p, err));
-    activity_work(s->activity, p->prepared->text);
+    show_work(s, p->prepared->text);
     TRY(session_check_state(s, p->prepared->stmt, err));
     if (p->prepared->stmt == NULL) {
         if (sink->empty != NULL)

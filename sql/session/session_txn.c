@@ -37,35 +37,45 @@ bool session_in_block(const struct session *s)
     return s->state != SESSION_IDLE || s->batch.several;
 }
 
-static int64_t current_us(const struct session *s)
+/* Sets txn_mono_ns for a time that was taken some while ago. */
+static void find_start_mono(struct session *s)
 {
+    const tstamp start = s->env.txn_us * 1000, now = txn_now(s->db->opts.space);
+
+    s->txn_mono_ns = mono_now() - (now > start ? now - start : 0);
+}
+
+static int64_t current_us(struct session *s)
+{
+    if (s->txn_mono_ns == 0)
+        find_start_mono(s);
     return s->env.txn_us + (mono_now() - s->txn_mono_ns) / 1000;
 }
 
 /* clock_timestamp(). It stands still in a historical read, and while the clock is unbounded. */
 static int64_t read_clock_us(void *session)
 {
-    const struct session *s = session;
+    struct session *s = session;
 
     return s->as_of != 0 || s->env.txn_us == 0 ? s->env.stmt_us : current_us(s);
 }
 
-static void set_times(struct session *s, tstamp start)
+/* start_mono is 0 for an early time, which is nearly always replaced before anything runs on from
+ * it. */
+static void set_times(struct session *s, tstamp start, int64_t start_mono)
 {
     s->env.clock_us = read_clock_us;
     s->env.clock_arg = s;
     s->env.txn_us = start / 1000;
     s->env.stmt_us = s->env.txn_us;
-    s->txn_mono_ns = mono_now();
+    s->txn_mono_ns = start_mono;
 }
 
 void session_adopt_times(struct session *s, const struct func_env *host)
 {
-    const tstamp start = host->txn_us * 1000, now = txn_now(s->db->opts.space);
-
-    set_times(s, start);
+    set_times(s, host->txn_us * 1000, 0);
     s->env.stmt_us = host->stmt_us;
-    s->txn_mono_ns -= now > start ? now - start : 0;
+    find_start_mono(s);
 }
 
 static bool keeps_early_time(const struct session *s)
@@ -77,7 +87,7 @@ void session_set_early_time(struct session *s)
 {
     if (s->txn != NULL || keeps_early_time(s))
         return;
-    set_times(s, txn_now(s->db->opts.space));
+    set_times(s, txn_now(s->db->opts.space), 0);
     s->has_early_time = true;
 }
 
@@ -92,7 +102,9 @@ enum status session_check_early_time(const struct session *s, struct err *err)
 static void set_start_time(struct session *s, tstamp start)
 {
     if (!keeps_early_time(s))
-        set_times(s, start);
+        set_times(s, start, mono_now());
+    else if (s->txn_mono_ns == 0)
+        find_start_mono(s);
 }
 
 void session_start_clock(struct session *s)
@@ -103,7 +115,8 @@ void session_start_clock(struct session *s)
     s->env.deadline_mono_ns = s->deadline_mono_ns;
     if (s->txn == NULL) /* a schema change has a transaction that the session does not see */
         s->txn_number = 0;
-    session_set_early_time(s);
+    if (!s->batch.committed) /* otherwise this is a Sync that has nothing left to run */
+        session_set_early_time(s);
     session_reset_sequence_demand(s);
     session_follow_roles(s);
     session_use_text_rules(s);
@@ -224,15 +237,6 @@ static enum status bound_txn(struct session *s, struct err *err)
     return st;
 }
 
-enum status session_renew_running(struct session *s, struct err *err)
-{
-    int64_t stmt_us = s->env.stmt_us;
-    enum status st = session_renew(s, err);
-
-    s->env.stmt_us = stmt_us;
-    return st;
-}
-
 /* A statement or a commit waits, for a lock say, and others change the schema. */
 static enum status renew_between(void *session, struct err *err)
 {
@@ -276,7 +280,7 @@ static enum status begin_once(struct session *s, enum txn_mode mode, tstamp read
             return ST_OK;
         }
         if (read_ts != 0)
-            set_times(s, read_ts);
+            set_times(s, read_ts, mono_now());
         else
             set_start_time(s, opts.read_ts != 0 ? txn_now(s->db->opts.space) : t);
     } else {
@@ -695,16 +699,20 @@ bool session_may_begin_again(const struct session *s)
 
 enum status session_renew(struct session *s, struct err *err)
 {
+    /* A routine's statements keep the time of the client's. */
+    if (s->as_of == 0 && s->routines.frame == NULL)
+        s->env.stmt_us = current_us(s);
+    return session_renew_running(s, err);
+}
+
+enum status session_renew_running(struct session *s, struct err *err)
+{
     struct txn_patience how = session_patience(s);
     struct txn_schema_lease lease;
     bool followed;
     enum status st;
 
-    if (s->as_of != 0)
-        return ST_OK;
-    if (s->routines.frame == NULL) /* a routine's statements keep the time of the client's */
-        s->env.stmt_us = current_us(s);
-    if (session_keeps_catalog(s))
+    if (s->as_of != 0 || session_keeps_catalog(s))
         return ST_OK;
     st = txn_schema_lease(s->db->opts.space, &how, session_uses(s), &lease, err);
     if (st != ST_OK)

@@ -1,6 +1,7 @@
 #include "sql/services/activity/activity.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,9 +121,9 @@ void activity_close(struct activity *a)
     free(a);
 }
 
-void activity_work(struct activity *a, const char *statement)
+void activity_work(struct activity *a, const char *statement, int64_t start_us)
 {
-    int64_t now = now_us(a);
+    int64_t now = start_us != 0 ? start_us : now_us(a);
 
     pthread_mutex_lock(&a->mu);
     a->state = ACTIVITY_ACTIVE;
@@ -138,6 +139,38 @@ void activity_resume_work(struct activity *a)
     pthread_mutex_unlock(&a->mu);
 }
 
+/* A reader that sees one of the new words also sees the odd version, or a later one. The last
+ * store is a full barrier, so the session reads nothing before others can see its transaction. */
+static void publish_txn(struct activity *a)
+{
+    const uint64_t version = atomic_load_explicit(&a->txn_version, memory_order_relaxed);
+    uint64_t words[ACTIVITY_TXN_WORDS];
+
+    memcpy(words, &a->own_txn, sizeof words);
+    atomic_store_explicit(&a->txn_version, version + 1, memory_order_relaxed);
+    for (size_t i = 0; i < ACTIVITY_TXN_WORDS; i++)
+        atomic_store_explicit(&a->txn_words[i], words[i], memory_order_release);
+    atomic_store(&a->txn_version, version + 2);
+}
+
+struct activity_txn activity_txn_of(const struct activity *a)
+{
+    uint64_t words[ACTIVITY_TXN_WORDS];
+    struct activity_txn txn;
+
+    for (;;) {
+        const uint64_t version = atomic_load(&a->txn_version);
+
+        for (size_t i = 0; i < ACTIVITY_TXN_WORDS; i++)
+            words[i] = atomic_load(&a->txn_words[i]);
+        if (version % 2 == 0 && version == atomic_load(&a->txn_version))
+            break;
+        (void)sched_yield(); /* it cannot fail on Linux */
+    }
+    memcpy(&txn, words, sizeof txn);
+    return txn;
+}
+
 void activity_rest(struct activity *a, const struct activity_rest *now)
 {
     int64_t us = now_us(a);
@@ -147,7 +180,10 @@ void activity_rest(struct activity *a, const struct activity_rest *now)
         a->state_us = us;
     a->state = now->state;
     a->role = now->role;
-    a->n_writes = now->n_writes;
+    if (a->own_txn.n_writes != now->n_writes) {
+        a->own_txn.n_writes = now->n_writes;
+        publish_txn(a);
+    }
     if (strcmp(a->application, now->application) != 0)
         put_name(a->application, sizeof a->application, now->application);
     pthread_mutex_unlock(&a->mu);
@@ -155,38 +191,31 @@ void activity_rest(struct activity *a, const struct activity_rest *now)
 
 void activity_begin_txn(struct activity *a, struct txn_id id, bool reads, int64_t start_us)
 {
-    pthread_mutex_lock(&a->mu);
-    a->txn = id;
-    a->txn_reads = reads;
-    a->txn_is_spared = false;
-    a->txn_us = start_us;
-    a->n_writes = 0;
-    pthread_mutex_unlock(&a->mu);
+    a->own_txn = (struct activity_txn){.id = id, .start_us = start_us, .reads = reads};
+    publish_txn(a);
 }
 
 void activity_spare_txn(struct activity *a)
 {
-    pthread_mutex_lock(&a->mu);
-    a->txn_is_spared = true;
-    pthread_mutex_unlock(&a->mu);
+    a->own_txn.is_spared = true;
+    publish_txn(a);
 }
 
-/* Only the session's thread changes these fields, so it reads them without the lock. */
+/* Only the session's thread changes the role, so it reads that without the lock. */
 static __attribute__((noinline)) void remember_holder(const struct activity *a)
 {
-    if (a->txn.start != 0 && now_us(a) - a->txn.start / NS_PER_US >= ENDED_TXN_MIN_US)
-        ended_txns_add(a->all->ended, (struct lock_holder){a->txn, a->o.id, a->role});
+    const struct txn_id id = a->own_txn.id;
+
+    if (id.start != 0 && now_us(a) - id.start / NS_PER_US >= ENDED_TXN_MIN_US)
+        ended_txns_add(a->all->ended, (struct lock_holder){id, a->o.id, a->role});
 }
 
 void activity_end_txn(struct activity *a)
 {
-    if (!a->txn_reads)
+    if (!a->own_txn.reads)
         remember_holder(a);
-    pthread_mutex_lock(&a->mu);
-    a->txn = (struct txn_id){0};
-    a->txn_us = 0;
-    a->n_writes = 0;
-    pthread_mutex_unlock(&a->mu);
+    a->own_txn = (struct activity_txn){0};
+    publish_txn(a);
 }
 
 void activity_set_advisory(struct activity *a, const struct activity_advisory *now)
@@ -196,10 +225,11 @@ void activity_set_advisory(struct activity *a, const struct activity_advisory *n
     pthread_mutex_unlock(&a->mu);
 }
 
-static bool is_wanted(const struct activity *a, const struct activity_question *q)
+static bool is_wanted(const struct activity *a, struct txn_id txn,
+                      const struct activity_question *q)
 {
-    return (q->id == 0 || q->id == a->o.id) && (!a->o.is_proxy || a->txn.start != 0) &&
-           (q->txn.start == 0 || txn_id_eq(q->txn, a->txn) ||
+    return (q->id == 0 || q->id == a->o.id) && (!a->o.is_proxy || txn.start != 0) &&
+           (q->txn.start == 0 || txn_id_eq(q->txn, txn) ||
             txn_id_eq(q->txn, a->advisory.requester) || txn_id_eq(q->txn, a->advisory.locking));
 }
 
@@ -212,7 +242,8 @@ static const char *valid_text(const char *text, struct arena *mem)
     return copy;
 }
 
-static void show(struct activity *a, struct arena *mem, struct activity_session *out)
+static void show(struct activity *a, const struct activity_txn *txn, struct arena *mem,
+                 struct activity_session *out)
 {
     *out = (struct activity_session){.id = a->o.id,
                                      .node = txn_node(a->all->space),
@@ -227,10 +258,10 @@ static void show(struct activity *a, struct arena *mem, struct activity_session 
                                      .began_us = a->began_us,
                                      .state_us = a->state_us,
                                      .statement_us = a->statement_us,
-                                     .txn_us = a->txn_us,
-                                     .txn = a->txn,
-                                     .txn_reads = a->txn_reads,
-                                     .n_writes = a->n_writes,
+                                     .txn_us = txn->start_us,
+                                     .txn = txn->id,
+                                     .txn_reads = txn->reads,
+                                     .n_writes = txn->n_writes,
                                      .advisory = a->advisory,
                                      .is_proxy = a->o.is_proxy};
 }
@@ -240,9 +271,12 @@ void activities_show(struct activities *as, const struct activity_question *q, s
 {
     pthread_mutex_lock(&as->mu);
     for (struct activity *a = as->first; a != NULL; a = a->next) {
+        struct activity_txn txn;
+
         pthread_mutex_lock(&a->mu);
-        if (is_wanted(a, q))
-            show(a, mem, view_add_session(out, mem));
+        txn = activity_txn_of(a);
+        if (is_wanted(a, txn.id, q))
+            show(a, &txn, mem, view_add_session(out, mem));
         pthread_mutex_unlock(&a->mu);
     }
     pthread_mutex_unlock(&as->mu);
@@ -258,11 +292,9 @@ void activities_end_if(struct activities *as, bool (*is_due)(const void *session
 {
     pthread_mutex_lock(&as->mu);
     for (struct activity *a = as->first; a != NULL; a = a->next) {
-        bool is_spared;
+        const struct activity_txn txn = activity_txn_of(a);
+        const bool is_spared = txn.id.start != 0 && txn.is_spared;
 
-        pthread_mutex_lock(&a->mu);
-        is_spared = a->txn.start != 0 && a->txn_is_spared;
-        pthread_mutex_unlock(&a->mu);
         if (a->o.end != NULL && !is_spared && is_due(a->o.session)) {
             a->o.end(a->o.end_arg);
             a->o.cancel(a->o.session);

@@ -79,7 +79,8 @@ void activity_end_session(struct activity *a); /* as pg_terminate_backend() does
 /* Terminates this node's sessions for which `is_due` holds. That runs under a lock. */
 void activities_end_if(struct activities *as, bool (*is_due)(const void *session));
 
-void activity_work(struct activity *a, const char *statement);
+/* start_us is the present time if the caller has just read it, and otherwise 0. */
+void activity_work(struct activity *a, const char *statement, int64_t start_us);
 void activity_resume_work(struct activity *a); /* the last statement is active again */
 struct activity_rest {
     enum activity_state state;

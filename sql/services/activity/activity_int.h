@@ -5,8 +5,19 @@
 #define MRD_SQL_ACTIVITY_INT_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "sql/services/activity/activity.h"
+
+/* A session's transaction. All of it is zero while there is none. */
+struct activity_txn {
+    struct txn_id id;
+    int64_t start_us;
+    uint64_t n_writes;
+    bool reads, is_spared;
+};
+
+enum { ACTIVITY_TXN_WORDS = sizeof(struct activity_txn) / sizeof(uint64_t) };
 
 struct activity {
     struct activities *all;
@@ -16,14 +27,16 @@ struct activity {
     int64_t began_us;
     struct activity *next, *prev; /* guarded by all->mu */
 
+    /* The transaction changes twice for each statement outside a block, so it is published under a
+     * sequence lock, for which the session never waits. */
+    struct activity_txn own_txn;  /* owner: the session */
+    _Atomic uint64_t txn_version; /* odd while txn_words change */
+    _Atomic uint64_t txn_words[ACTIVITY_TXN_WORDS];
+
     pthread_mutex_t mu; /* taken under all->mu; guards what follows */
     enum activity_state state;
     uint32_t role;
-    int64_t state_us, statement_us, txn_us;
-    struct txn_id txn;
-    bool txn_reads;
-    bool txn_is_spared;
-    uint64_t n_writes;
+    int64_t state_us, statement_us;
     struct activity_advisory advisory;
     char application[ACTIVITY_NAME_MAX + 1];
     char statement[ACTIVITY_STATEMENT_MAX + 1];
@@ -38,6 +51,8 @@ struct activities {
     struct activity *first; /* guarded by mu */
 };
 
+/* Returns the transaction that the session has published. Any thread. */
+struct activity_txn activity_txn_of(const struct activity *a);
 /* May a session of this node have that number? */
 bool activity_id_is_of(uint32_t id, node_id node);
 /* The sessions of this node, behind those that are in the view already. */

@@ -28,7 +28,7 @@ static struct busy_session describe(struct activity *a, enum wait_kind wait, str
     s.application = arena_strdup(mem, a->application);
     s.statement = arena_strdup(mem, a->statement);
     s.statement_us = a->statement_us;
-    s.txn = a->advisory.requester.start != 0 ? a->advisory.requester : a->txn;
+    s.txn = a->advisory.requester.start != 0 ? a->advisory.requester : activity_txn_of(a).id;
     s.advisory_holder = a->advisory.holder;
     pthread_mutex_unlock(&a->mu);
     return s;

@@ -102,7 +102,7 @@ static void look_here(struct activities *as, struct wanted_list *list)
         struct lock_holder known;
 
         pthread_mutex_lock(&a->mu);
-        known = (struct lock_holder){a->txn, a->o.id, a->role};
+        known = (struct lock_holder){activity_txn_of(a).id, a->o.id, a->role};
         pthread_mutex_unlock(&a->mu);
         offer(list, (struct lock_holder){.txn = known.txn}, known);
         offer(list, (struct lock_holder){.session = known.session}, known);

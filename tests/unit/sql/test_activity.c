@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <pthread.h>
 
 #include "sql/catalog/row.h"
-#include "sql/services/activity/activity.h"
+#include "sql/services/activity/activity_int.h"
 #include "tests/unit/sql/sqltest.h"
 
 /* Another node, which has a database of its own; and a third one that says nothing. */
@@ -302,6 +303,35 @@ static void locks_of_a_transaction_are_added_up(void **state)
     sqltest_close(&t);
 }
 
+enum { N_PUBLISHED = 2000000 };
+
+static void *publish_transactions(void *activity)
+{
+    for (uint32_t i = 1; i <= N_PUBLISHED; i++) {
+        activity_end_txn(activity);
+        activity_begin_txn(activity, (struct txn_id){i, i, i}, true, i);
+    }
+    return NULL;
+}
+
+static void transaction_is_never_seen_half_published(void **state)
+{
+    struct activity a = {0};
+    struct activity_txn seen;
+    pthread_t session;
+    size_t n_torn = 0;
+
+    (void)state;
+    assert_int_equal(pthread_create(&session, NULL, publish_transactions, &a), 0);
+    do {
+        seen = activity_txn_of(&a);
+        n_torn += seen.id.counter != seen.id.start || seen.start_us != seen.id.start ||
+                  seen.reads != (seen.id.start != 0);
+    } while (seen.id.start != N_PUBLISHED);
+    assert_int_equal(pthread_join(session, NULL), 0);
+    assert_int_equal(n_torn, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,6 +341,7 @@ int main(void)
         cmocka_unit_test(rights_say_what_is_seen_and_ended),
         cmocka_unit_test(locks_are_shown_by_table_and_key),
         cmocka_unit_test(locks_of_a_transaction_are_added_up),
+        cmocka_unit_test(transaction_is_never_seen_half_published),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
