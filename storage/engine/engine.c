@@ -298,6 +298,12 @@ enum status engine_cursor_open(struct engine *e, enum engine_table t, struct eng
     return e->ops->cursor_open(e, t, out, err);
 }
 
+enum status engine_cursor_open_once(struct engine *e, struct engine_cursor **out, struct err *err)
+{
+    return e->ops->cursor_open_once != NULL ? e->ops->cursor_open_once(e, out, err)
+                                            : engine_cursor_open(e, ENGINE_DATA, out, err);
+}
+
 void engine_cursor_close(struct engine_cursor *c)
 {
     if (c != NULL)

@@ -66,7 +66,12 @@ enum status engine_edit_delete(struct engine_cursor *c, struct bytes key,
  * over recently deleted rows. */
 enum status engine_find(struct engine_cursor *c, struct bytes key, struct err *err) MRD_CHECKED;
 
-/* Returns a second position in the snapshot of a cursor from engine_cursor_open(). It takes no
+/* Opens a cursor on DATA that moves only once, which costs less. Its snapshot is taken by that
+ * move, and its twin may be used if the move has found a row. */
+enum status engine_cursor_open_once(struct engine *e, struct engine_cursor **out,
+                                    struct err *err) MRD_CHECKED;
+
+/* Returns a second position in the snapshot of a cursor that is not an edit's. It takes no
  * further session, is the same on every call, and is closed with c. */
 enum status engine_cursor_twin(struct engine_cursor *c, struct engine_cursor **out,
                                struct err *err) MRD_CHECKED;

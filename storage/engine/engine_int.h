@@ -56,6 +56,8 @@ struct engine_ops {
                             struct bytes to, struct err *err);
     enum status (*cursor_open)(struct engine *e, enum engine_table t, struct engine_cursor **out,
                                struct err *err);
+    /* NULL if cursor_open() costs no more. */
+    enum status (*cursor_open_once)(struct engine *e, struct engine_cursor **out, struct err *err);
     void (*cursor_close)(struct engine_cursor *c);
     /* Sets c->key and c->value on ST_OK. An empty key: begin of the table (SEEK), its end (SEEK_BEFORE). */
     enum status (*move)(struct engine_cursor *c, enum engine_move how, struct bytes key,

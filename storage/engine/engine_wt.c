@@ -238,35 +238,36 @@ out:
 
 /* -- reads -- */
 
-static enum status wt_cursor_open(struct engine *base, enum engine_table t,
-                                  struct engine_cursor **out, struct err *err)
+static enum status open_reader(struct wt_engine *e, enum engine_table t, enum wt_reading how,
+                               struct engine_cursor **out, struct err *err)
 {
-    struct wt_engine *e = wt(base);
     struct wt_session *s = pool_take(&e->readers);
-    enum status st;
-    int ret;
+    enum status st = ready(e, s, err);
 
-    TRY(ready(e, s, err));
-    ret = s->session->begin_transaction(s->session, NULL);
-    if (ret != 0) {
-        st = wt_raise(e, ret, "begin", err);
-        goto out;
-    }
-    atomic_fetch_add(&s->n_turns, 1);
-    *out = wt_session_cursor(s, t);
-    return ST_OK;
-out:
-    pool_give(&e->readers, s);
+    if (st == ST_OK)
+        st = wt_session_begin_read(s, t, how, out, err);
+    if (st != ST_OK)
+        pool_give(&e->readers, s);
     return st;
 }
 
-/* Rolling back also resets the session's cursors, so that none pins a page. */
+static enum status wt_cursor_open(struct engine *base, enum engine_table t,
+                                  struct engine_cursor **out, struct err *err)
+{
+    return open_reader(wt(base), t, WT_READS_IN_TRANSACTION, out, err);
+}
+
+static enum status wt_cursor_open_once(struct engine *base, struct engine_cursor **out,
+                                       struct err *err)
+{
+    return open_reader(wt(base), ENGINE_DATA, WT_READS_ONCE, out, err);
+}
+
 static void wt_cursor_close(struct engine_cursor *c)
 {
     struct wt_session *s = wt_session_of(c);
 
-    (void)s->session->rollback_transaction(s->session, NULL); /* a read has nothing to lose */
-    atomic_fetch_add(&s->n_turns, 1);
+    wt_session_end_read(s);
     pool_give(&wt(c->e)->readers, s);
 }
 
@@ -565,6 +566,7 @@ static const struct engine_ops wt_ops = {
     .apply = wt_apply,
     .truncate = wt_truncate,
     .cursor_open = wt_cursor_open,
+    .cursor_open_once = wt_cursor_open_once,
     .cursor_close = wt_cursor_close,
     .move = wt_move,
     .open_twin = wt_open_twin,

@@ -47,7 +47,7 @@ static int open_second(struct wt_session *s, enum engine_table t)
     return s->session->open_cursor(s->session, wt_table_uris[t], NULL, NULL, &s->seconds[t]);
 }
 
-struct engine_cursor *wt_session_cursor(struct wt_session *s, enum engine_table t)
+static struct engine_cursor *main_cursor(struct wt_session *s, enum engine_table t)
 {
     s->table = t;
     s->has_delivered = false;
@@ -224,10 +224,9 @@ static enum status run_downwards(struct attempt *a, const struct engine_batch *b
 static enum status run_batch(struct wt_session *s, const struct wt_commit *c, struct rd *io_edits,
                              bool is_repeated, struct err *err)
 {
-    struct attempt a = {
-        .s = s,
-        .editor = {.c = wt_session_cursor(s, ENGINE_DATA), .has_conflicted = is_repeated},
-        .copied_max = c->copied_max};
+    struct attempt a = {.s = s,
+                        .editor = {.c = main_cursor(s, ENGINE_DATA), .has_conflicted = is_repeated},
+                        .copied_max = c->copied_max};
     struct rd rest = io_edits != NULL ? *io_edits : (struct rd){0};
     WT_SESSION *ws = s->session;
     enum status st = check(s, ws->begin_transaction(ws, NULL), "commit", err);
@@ -402,6 +401,38 @@ enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struc
 
 /* Reads */
 
+enum status wt_session_begin_read(struct wt_session *s, enum engine_table t, enum wt_reading how,
+                                  struct engine_cursor **out, struct err *err)
+{
+    WT_SESSION *ws = s->session;
+    int ret = how == WT_READS_ONCE ? 0 : ws->begin_transaction(ws, NULL);
+
+    if (ret != 0)
+        return wt_error(s->damage, ret, "begin", err);
+    s->reading = how;
+    atomic_fetch_add(&s->n_turns, 1);
+    *out = main_cursor(s, t);
+    return ST_OK;
+}
+
+/* Either way the cursors are reset, so that none pins a page. A read has nothing to lose. */
+static void end_snapshot(struct wt_session *s)
+{
+    if (s->reading == WT_READS_IN_TRANSACTION) {
+        (void)s->session->rollback_transaction(s->session, NULL);
+        return;
+    }
+    if (s->main.cursor.twin != NULL)
+        (void)s->twin.at->reset(s->twin.at);
+    (void)s->main.at->reset(s->main.at);
+}
+
+void wt_session_end_read(struct wt_session *s)
+{
+    end_snapshot(s);
+    atomic_fetch_add(&s->n_turns, 1);
+}
+
 static int step(WT_CURSOR *c, enum engine_move how, struct bytes key)
 {
     WT_ITEM it;
@@ -441,12 +472,15 @@ enum status wt_move(struct engine_cursor *c, enum engine_move how, struct bytes 
     struct wt_position *p = position_of(c);
     struct wt_session *s = p->session;
     WT_SESSION *ws = s->session;
-    int ret = step(p->at, how, key);
+    int ret;
 
+    /* A second search would take another snapshot. */
+    ASSERT(s->reading == WT_READS_IN_TRANSACTION || (p == &s->twin) == s->has_delivered);
+    ret = step(p->at, how, key);
     /* Its cache is full of old versions: it wants this snapshot to end. */
     for (int n = 0; ret == WT_ROLLBACK && !s->has_delivered && n < CONFLICT_RETRIES; n++) {
-        (void)ws->rollback_transaction(ws, NULL); /* a read has nothing to lose */
-        ret = ws->begin_transaction(ws, NULL);
+        end_snapshot(s);
+        ret = s->reading == WT_READS_ONCE ? 0 : ws->begin_transaction(ws, NULL);
         if (ret == 0)
             ret = step(p->at, how, key);
     }

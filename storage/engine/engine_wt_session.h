@@ -19,12 +19,17 @@ struct wt_position {
     struct wt_session *session;
 };
 
+/* Outside a transaction the library keeps a snapshot for as long as a cursor stays on its row, and
+ * takes a new one for each search. That suffices for one move, and saves two calls. */
+enum wt_reading { WT_READS_IN_TRANSACTION, WT_READS_ONCE };
+
 /* A session with its cursors, which are opened at first use and kept. */
 struct wt_session {
     struct engine *engine;
     struct damage *damage; /* of the engine */
     struct wt_position main, twin;
     enum engine_table table; /* of both positions */
+    enum wt_reading reading;
     /* A row of the snapshot was returned, so it cannot be exchanged for a later one unnoticed. */
     bool has_delivered;
     _Atomic uint64_t n_turns; /* odd: holds a snapshot */
@@ -63,8 +68,10 @@ enum status wt_session_commit(struct wt_session *s, const struct wt_shared *shar
 enum status wt_session_truncate(struct wt_session *s, enum engine_table t, struct bytes from,
                                 struct bytes to, struct err *err) MRD_CHECKED;
 
-/* Returns the session's engine cursor, not positioned, for the transaction that has just begun. */
-struct engine_cursor *wt_session_cursor(struct wt_session *s, enum engine_table t);
+/* Returns the session's engine cursor, which is not positioned. */
+enum status wt_session_begin_read(struct wt_session *s, enum engine_table t, enum wt_reading how,
+                                  struct engine_cursor **out, struct err *err) MRD_CHECKED;
+void wt_session_end_read(struct wt_session *s);
 struct wt_session *wt_session_of(struct engine_cursor *c);
 
 /* The members of struct engine_ops. */

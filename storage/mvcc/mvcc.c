@@ -162,7 +162,7 @@ enum status mvcc_get(struct engine *e, struct bytes key, tstamp t, struct arena 
     struct mvcc_version v;
 
     TRY(check_key(key, err));
-    TRY(engine_cursor_open(e, ENGINE_DATA, &c, err));
+    TRY(engine_cursor_open_once(e, &c, err));
     TRY(mvcc_seek(c, key, err));
     TRY(read_at(c, key, t, &v, io_seen, err));
     mvcc_say_moved(io_seen, v.moved, mem);

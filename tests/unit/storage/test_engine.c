@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/rng.h"
+#include "storage/engine/engine_edit.h"
 #include "storage/engine/engine_mem.h"
 
 enum kind { MEM, WT };
@@ -248,6 +249,27 @@ static void cursor_sees_its_snapshot_only(void **state)
     engine_cursor_close(c);
     expect_table(r, ENGINE_DATA, "bc");
     assert_true(holds(r, ENGINE_DATA, "c", "2"));
+}
+
+/* The second round fails if closing has left the first round's snapshot in place. */
+static void twin_of_a_single_move_shares_its_snapshot(void **state)
+{
+    static const char *const values[] = {"1", "2", "3"};
+    struct rig *r = *state;
+    struct engine_cursor *c, *twin;
+
+    put_one(r, ENGINE_DATA, "a", "1");
+    put_one(r, ENGINE_DATA, "c", values[0]);
+    for (size_t round = 0; round < 2; round++) {
+        assert_int_equal(engine_cursor_open_once(r->e, &c, NULL), ST_OK);
+        assert_int_equal(engine_seek(c, bytes_str("a"), NULL), ST_OK);
+        put_one(r, ENGINE_DATA, "c", values[round + 1]);
+        assert_int_equal(engine_cursor_twin(c, &twin, NULL), ST_OK);
+        assert_int_equal(engine_seek(twin, bytes_str("z"), NULL), ST_NOTFOUND);
+        assert_int_equal(engine_seek(twin, bytes_str("b"), NULL), ST_OK);
+        assert_true(bytes_eq(engine_value(twin), bytes_str(values[round])));
+        engine_cursor_close(c);
+    }
 }
 
 static void truncate_any_range_removes_just_it(void **state)
@@ -535,6 +557,7 @@ int main(void)
         BOTH(txn_aborted_leaves_nothing),
         BOTH(txn_empty_commits),
         BOTH(cursor_sees_its_snapshot_only),
+        BOTH(twin_of_a_single_move_shares_its_snapshot),
         BOTH(truncate_any_range_removes_just_it),
         BOTH(limits_too_large_are_rejected),
         BOTH(writes_any_then_reopen_match_model),
