@@ -1,5 +1,6 @@
 #include "sql/func/func.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -55,24 +56,86 @@ static bool takes(const struct func *f, size_t n)
     return f->variadic ? (int)n >= f->n_args - 1 : (int)n == f->n_args;
 }
 
-static void gather(const struct func_table *const *tables, size_t n_tables, const struct call *c,
-                   struct candidates *out)
-{
-    uint16_t start = 0, own;
+/* Every operator and call of a statement is looked up by its name, so the tables have an index. */
 
-    /* Every operator of a statement comes here, and two bytes are the whole name of most. */
-    memcpy(&start, c->name, c->name[0] != '\0' ? sizeof start : 0);
-    out->n = 0;
-    for (size_t t = 0; t < n_tables; t++) {
-        for (const struct func *f = tables[t]->items, *end = f + tables[t]->n; f < end; f++) {
-            memcpy(&own, f->name, sizeof own);
-            if (own != start || (f->name[1] != '\0' && strcmp(f->name, c->name) != 0) ||
-                !takes(f, c->n))
-                continue;
-            ASSERT(out->n < CANDIDATES_MAX);
-            out->item[out->n++] = f;
+enum family { FAMILY_FUNCTIONS, FAMILY_MERIDIAN, FAMILY_BINARY, FAMILY_PREFIX, FAMILIES };
+enum { NAME_BUCKETS = 512 };
+
+struct overload {
+    const struct func *f;
+    const struct overload *next; /* in the order of the tables */
+};
+
+struct name {
+    const struct overload *first;
+    struct name *next; /* in the bucket */
+};
+
+/* It is built at its first use, and constant from then on. */
+static struct {
+    pthread_once_t once;
+    struct name *buckets[FAMILIES][NAME_BUCKETS];
+} by_name = {.once = PTHREAD_ONCE_INIT};
+
+/* Returns the link to the name, which is NULL if there is none. */
+static struct name **link_of(enum family family, const char *name)
+{
+    struct name **link;
+    unsigned hash = 0;
+
+    for (const char *at = name; *at != '\0'; at++)
+        hash = hash * 31 + (unsigned char)*at;
+    link = &by_name.buckets[family][hash % NAME_BUCKETS];
+    while (*link != NULL && strcmp((*link)->first->f->name, name) != 0)
+        link = &(*link)->next;
+    return link;
+}
+
+static void index_family(enum family family, const struct func_table *const *tables, size_t n)
+{
+    while (n-- > 0) {
+        for (size_t i = tables[n]->n; i-- > 0;) {
+            const struct func *f = &tables[n]->items[i];
+            struct name **link = link_of(family, f->name);
+            struct overload *o = xmalloc(sizeof *o);
+
+            if (*link == NULL)
+                *link = xcalloc(1, sizeof **link);
+            *o = (struct overload){f, (*link)->first};
+            (*link)->first = o;
         }
     }
+}
+
+static void index_names(void)
+{
+    index_family(FAMILY_FUNCTIONS, func_tables, sizeof func_tables / sizeof func_tables[0]);
+    index_family(FAMILY_MERIDIAN, meridian_tables,
+                 sizeof meridian_tables / sizeof meridian_tables[0]);
+    index_family(FAMILY_BINARY, binary_tables, sizeof binary_tables / sizeof binary_tables[0]);
+    index_family(FAMILY_PREFIX, prefix_tables, sizeof prefix_tables / sizeof prefix_tables[0]);
+}
+
+static const struct overload *overloads_of(enum family family, const char *name)
+{
+    const struct name *found;
+
+    (void)pthread_once(&by_name.once, index_names); /* it cannot fail */
+    found = *link_of(family, name);
+    return found != NULL ? found->first : NULL;
+}
+
+static void gather(enum family family, const struct call *c, struct candidates *out)
+{
+    size_t n = 0;
+
+    for (const struct overload *o = overloads_of(family, c->name); o != NULL; o = o->next) {
+        if (!takes(o->f, c->n))
+            continue;
+        ASSERT(n < CANDIDATES_MAX);
+        out->item[n++] = o->f;
+    }
+    out->n = n;
 }
 
 /* The rules of PostgreSQL's manual, 10.2 and 10.3, step by step. Each step keeps the best candidates. */
@@ -458,13 +521,7 @@ bool func_put(struct buf *out, const struct func *f)
 
 bool func_exists(const char *schema, const char *name)
 {
-    if (!known_schema(schema))
-        return false;
-    for (size_t t = 0; t < sizeof func_tables / sizeof func_tables[0]; t++)
-        for (size_t i = 0; i < func_tables[t]->n; i++)
-            if (strcmp(func_tables[t]->items[i].name, name) == 0)
-                return true;
-    return false;
+    return known_schema(schema) && overloads_of(FAMILY_FUNCTIONS, name) != NULL;
 }
 
 enum status func_resolve(const char *schema, const char *name, const enum sql_type *args, size_t n,
@@ -498,9 +555,9 @@ enum status func_choose(const struct func_choice *among, const enum sql_type *ar
 
     cs.n = 0;
     if (!among->users_only && has_builtins(schema, name))
-        gather(func_tables, sizeof func_tables / sizeof func_tables[0], &c, &cs);
+        gather(FAMILY_FUNCTIONS, &c, &cs);
     else if (schema != NULL && strcmp(schema, "meridian") == 0)
-        gather(meridian_tables, sizeof meridian_tables / sizeof meridian_tables[0], &c, &cs);
+        gather(FAMILY_MERIDIAN, &c, &cs);
     ASSERT(cs.n + among->n_users <= CANDIDATES_MAX);
     for (size_t i = 0; i < among->n_users; i++) {
         if (!is_hidden(&cs, among->users[i], n))
@@ -570,7 +627,7 @@ enum status oper_resolve(const char *schema, const char *op, enum sql_type left,
     size_t n;
 
     if (known_schema(schema))
-        gather(binary_tables, sizeof binary_tables / sizeof binary_tables[0], &c, &cs);
+        gather(FAMILY_BINARY, &c, &cs);
     if (left == TYPE_UNKNOWN && right != TYPE_HSTORE)
         drop_hstore_operators(&cs);
     if ((left == TYPE_UNKNOWN) != (right == TYPE_UNKNOWN)) {
@@ -610,7 +667,7 @@ enum status oper_prefix_resolve(const char *schema, const char *op, enum sql_typ
     size_t n;
 
     if (known_schema(schema))
-        gather(prefix_tables, sizeof prefix_tables / sizeof prefix_tables[0], &c, &cs);
+        gather(FAMILY_PREFIX, &c, &cs);
     n = choose(&cs, &c);
     if (n != 1)
         return no_operator(n, op, "", type_called(right).s, pos, err);
