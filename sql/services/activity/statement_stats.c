@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "sql/parse/fingerprint.h"
 
 enum {
@@ -294,9 +295,20 @@ void statement_recorder_fini(struct statement_recorder *r)
     pthread_mutex_destroy(&r->mu);
 }
 
-void statement_recorder_load(struct statement_recorder *r, struct statement_slot *slot,
-                             struct statement_key key, struct bytes text)
+/* Prefers an unused slot. Otherwise it picks one at random, because replacing the oldest would
+ * miss every time in a loop over more statements than slots. */
+static struct statement_slot *choose_slot(struct statement_recorder *r, struct statement_key key)
 {
+    for (struct statement_slot *s = r->slots; s < r->slots + STATEMENT_RECORDER_SLOTS; s++)
+        if (s->entry == NULL)
+            return s;
+    return &r->slots[hash_add(key.fingerprint, r->n_replaced++) % STATEMENT_RECORDER_SLOTS];
+}
+
+struct statement_slot *statement_recorder_load(struct statement_recorder *r,
+                                               struct statement_key key, struct bytes text)
+{
+    struct statement_slot *slot = choose_slot(r, key);
     struct shard *shard = shard_of(r->all, key);
     struct statement_entry *e = pin(shard, key, NULL);
 
@@ -307,6 +319,7 @@ void statement_recorder_load(struct statement_recorder *r, struct statement_slot
     slot->key = key;
     slot->entry = e;
     pthread_mutex_unlock(&r->mu);
+    return slot;
 }
 
 const char *statement_slot_text(const struct statement_slot *slot)

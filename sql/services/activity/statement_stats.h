@@ -48,24 +48,23 @@ struct statement_recorder {
     struct statement_recorder *next, *prev; /* guarded by the list's lock */
     pthread_mutex_t mu;
     struct statement_slot slots[STATEMENT_RECORDER_SLOTS];
+    uint64_t n_replaced; /* owner: the session */
 };
 
 void statement_recorder_init(struct statement_recorder *r, struct statement_stats *all);
 void statement_recorder_fini(struct statement_recorder *r);
-/* Gives the slot to another key. `text` is normalized if the node does not know the key yet. */
-void statement_recorder_load(struct statement_recorder *r, struct statement_slot *slot,
-                             struct statement_key key, struct bytes text);
+/* Gives a slot to the key. `text` is normalized if the node does not know the key yet. */
+struct statement_slot *statement_recorder_load(struct statement_recorder *r,
+                                               struct statement_key key, struct bytes text);
 
 /* Returns the slot for a key. It is valid until the next call. */
 static inline struct statement_slot *
 statement_recorder_slot(struct statement_recorder *r, struct statement_key key, struct bytes text)
 {
-    struct statement_slot *slot = &r->slots[(key.fingerprint >> 32) % STATEMENT_RECORDER_SLOTS];
-
-    if (slot->key.fingerprint != key.fingerprint || slot->key.role != key.role ||
-        slot->entry == NULL)
-        statement_recorder_load(r, slot, key, text);
-    return slot;
+    for (struct statement_slot *s = r->slots; s < r->slots + STATEMENT_RECORDER_SLOTS; s++)
+        if (s->key.fingerprint == key.fingerprint && s->key.role == key.role && s->entry != NULL)
+            return s;
+    return statement_recorder_load(r, key, text);
 }
 
 /* Returns the normalized text. It is valid as long as the slot. */
