@@ -8,6 +8,7 @@
 #include "sql/catalog/cache_stamps.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/definition_size.h"
+#include "sql/catalog/last_names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/snapshot.h"
@@ -696,6 +697,7 @@ static enum status seal(const struct seal *s, struct txn *t, struct err *err)
     TRY(catalog_cache_current(s->cache, s->how, &lease, &last, err));
     TRY(definitions_check_writes(last, &w, s->definitions_max, err));
     TRY(put_mark(t, last, &w, s, err));
+    TRY(last_names_seal(t, &mem, err));
     TRY(cache_stamps_write(s->space, t, &(struct stamped_change){last, &w, !is_ordinary}, s->how,
                            err));
 out:

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "sql/bind/named.h"
+#include "sql/catalog/last_names.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/trigger.h"
@@ -585,11 +586,26 @@ out:
     return st;
 }
 
+/* RESTORE looks for a drop by name, and the history lacks one that this transaction has given. */
+static enum status note_last_name(const struct change *c, const struct object *o, struct err *err)
+{
+    struct catalog *committed;
+    enum status st;
+
+    if ((o->table == NULL && o->kind != OBJECT_SCHEMA) || catalog_is_temp(o->id) ||
+        c->earlier.n == 0 || (committed = catalog_cache_last(c->env->cache)) == NULL)
+        return ST_OK;
+    st = last_names_note(c->txn, c->catalog, committed, o, err);
+    catalog_unref(committed);
+    return st;
+}
+
 static enum status delete_object(struct change *c, const struct object *o, struct err *err)
 {
     enum status st = ST_OK;
 
     c->changed = true;
+    TRY(note_last_name(c, o, err));
     if (o->id == CATALOG_PUBLIC) { /* it would come back by itself */
         struct object none = *o;
 

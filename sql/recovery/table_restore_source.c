@@ -135,7 +135,8 @@ struct dropped {
     const char *schema;            /* if both are NULL, it is the database */
     bool is_hopeless;
     size_t generation;   /* of later */
-    const char *swapped; /* see find_swapped(); the newest that the search has passed, or NULL */
+    const char *renamed; /* see find_renamed(); the newest that the search has passed, or NULL */
+    struct last_names last_names;
 };
 
 static void set_later(struct dropped *d, struct catalog *all)
@@ -180,27 +181,33 @@ static bool is_dropped_next(const struct dropped *d, struct catalog *all, uint32
     return id >= CATALOG_FIRST_ID && catalog_object_by_id(d->later, id) == NULL;
 }
 
+/* An unqualified name counts in every schema, which may have been renamed too. */
+static bool is_wanted(const struct dropped *d, const struct last_name *last)
+{
+    if (d->table == NULL)
+        return last->schema[0] == '\0' && strcmp(last->name, d->schema) == 0;
+    return last->schema[0] != '\0' && strcmp(last->name, d->table->name) == 0 &&
+           (d->table->schema == NULL || strcmp(last->schema, d->table->schema) == 0);
+}
+
 /* A migration may rename `t` to `t_old`, make a new `t` and drop `t_old` in one transaction. No
  * version of the catalog then has the dropped one under its last name. Returns the former name if
- * the next change looks like that, and otherwise NULL. */
-static const char *find_swapped(const struct dropped *d, struct catalog *all, uint32_t database)
+ * the next change has done that to the wanted name, and otherwise NULL. */
+static const char *find_renamed(const struct dropped *d, struct catalog *all, uint32_t database)
 {
-    const char *wanted = d->table != NULL ? d->table->name : d->schema, *found = NULL;
-    struct catalog *c = catalog_of_database(all, database), *later = NULL;
+    const char *found = NULL;
 
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects && found == NULL; o++) {
-        if ((d->table != NULL ? o->table == NULL : o->kind != OBJECT_SCHEMA) ||
-            strstr(wanted, o->name) == NULL || strcmp(wanted, o->name) == 0 ||
-            catalog_object_by_id(d->later, o->id) != NULL)
-            continue;
-        if (later == NULL)
-            later = catalog_of_database(d->later, database);
-        if (d->table != NULL ? restore_namesake(c, o, later, &d->p->mem) != NULL
-                             : catalog_schema(later, o->name) != 0)
-            found = arena_strdup(&d->p->mem, o->name);
+    for (size_t i = 0; i < d->last_names.n && found == NULL; i++) {
+        const struct last_name *last = &d->last_names.items[i];
+        struct catalog *c = is_wanted(d, last) ? catalog_of_database(all, database) : NULL;
+        const struct object *o = c != NULL ? catalog_object_by_id(c, last->id) : NULL;
+
+        if (o != NULL)
+            found = arena_strdup(&d->p->mem, o->table != NULL
+                                                 ? names_show(c, &d->p->path, o, &d->p->mem)
+                                                 : dump_ident(o->name, &d->p->mem));
+        catalog_unref(c);
     }
-    catalog_unref(later);
-    catalog_unref(c);
     return found;
 }
 
@@ -215,8 +222,8 @@ static bool has_dropped(void *arg, struct catalog *all)
     d->is_hopeless = id == 0 && d->p->limited && ancestry.n == 1; /* the role's database is newer */
     if (d->is_hopeless || is_dropped_next(d, all, id))
         return true;
-    if (id != 0 && d->swapped == NULL && (d->table != NULL || d->schema != NULL))
-        d->swapped = find_swapped(d, all, id);
+    if (id != 0 && d->renamed == NULL && (d->table != NULL || d->schema != NULL))
+        d->renamed = find_renamed(d, all, id);
     set_later(d, all);
     return false;
 }
@@ -245,15 +252,17 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
                         .later = catalog_of_database(p->now, 0),
                         .table = table,
                         .schema = i < p->t->schemas.n ? p->t->schemas.items[i].name : NULL};
-    const struct history_search search = {has_dropped, .scope_from = scope_of_drop, .arg = &d};
+    const struct history_search search = {has_dropped, .scope_from = scope_of_drop, .arg = &d,
+                                          .last_names =
+                                              restore_n_listed(p->t) > 0 ? &d.last_names : NULL};
     enum status st = restore_search_history(p->s->db->opts.space, &p->how, &search, out, err);
 
     catalog_unref(d.later);
-    if (st == ST_OK && !d.is_hopeless && d.swapped != NULL)
+    if (st == ST_OK && !d.is_hopeless && d.renamed != NULL)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING",
-                       "a later transaction replaced \"%s\"; if it dropped that as \"%s\", "
-                       "restore \"%s\" AS another name instead",
-                       d.swapped, restore_listed_name(p->t, i), d.swapped);
+                       "a later transaction renamed %s to \"%s\" and dropped it; to get that one, "
+                       "restore %s AS another name instead",
+                       d.renamed, restore_listed_name(p->t, i), d.renamed);
     if (st != ST_NOTFOUND && !d.is_hopeless)
         return st;
     if (d.schema != NULL)
@@ -265,6 +274,9 @@ static enum status find_drop(struct planning *p, size_t i, tstamp *out, struct e
                       "the retained history has no dropped %s \"%s\"",
                       table != NULL ? "table" : "database",
                       table != NULL ? table->name : planning_database_name(p));
+    if (d.renamed != NULL)
+        return err_hint(err, "Restore %s, which got that name in the transaction that dropped it.",
+                        d.renamed);
     return err_hint(err, "Use the name that it had before the transaction that dropped it. To undo "
                          "TRUNCATE, DELETE or UPDATE, add AS OF SYSTEM TIME. For an earlier drop, "
                          "restore from a backup.");

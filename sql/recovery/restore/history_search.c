@@ -131,13 +131,30 @@ enum status restore_pass_others(struct txn_space *space, const struct txn_patien
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+static enum status read_last_names(struct txn_space *space, tstamp version,
+                                   const struct txn_patience *how, struct arena *mem,
+                                   struct last_names *out, struct err *err)
+{
+    struct txn *t = NULL;
+    enum status st;
+
+    arena_reset(mem);
+    TRY(restore_begin_at(space, version, how, &t, err));
+    TRY(last_names_read(t, mem, out, err));
+out:
+    txn_free(t);
+    return st;
+}
+
 enum status restore_search_history(struct txn_space *space, const struct txn_patience *how,
                                    const struct history_search *search, tstamp *out_ts,
                                    struct err *err)
 {
     struct catalog *c = NULL;
+    struct arena mem;
     enum status st;
 
+    arena_init(&mem, 0);
     TRY(restore_load_catalog(space, 0, how, &c, err));
     for (;;) {
         struct history_scope scope = {{search->database}, 1, 0};
@@ -148,6 +165,8 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
         TRY(restore_pass_others(space, how, c, &scope, &version, err));
         TRY(version > 1 ? ST_OK : ST_NOTFOUND);
         TRY(restore_load_catalog(space, version - 1, how, &c, err));
+        if (search->last_names != NULL)
+            TRY(read_last_names(space, version, how, &mem, search->last_names, err));
         if (search->matches(search->arg, c)) {
             *out_ts = version - 1;
             break;
@@ -155,5 +174,6 @@ enum status restore_search_history(struct txn_space *space, const struct txn_pat
     }
 out:
     catalog_unref(c);
+    arena_fini(&mem);
     return restore_is_too_old(st, err) ? ST_NOTFOUND : st;
 }

@@ -8,6 +8,7 @@
 #define MRD_SQL_RECOVERY_RESTORE_HISTORY_SEARCH_H
 
 #include "sql/catalog/database_ancestry.h"
+#include "sql/catalog/last_names.h"
 
 /* What a search must see on its way back from a version. It always sees changes of what all
  * databases share, such as roles and the databases themselves. */
@@ -22,6 +23,8 @@ struct history_search {
     uint32_t database; /* the scope, unless the next field gives one for each version */
     struct history_scope (*scope_from)(void *arg, const struct catalog *all);
     void *arg;
+    /* Receives the newest last names as of the next change, for the time of `matches`; or NULL. */
+    struct last_names *last_names;
 };
 
 /* Finds the oldest version that has the same objects within the scope as the loaded one. */
