@@ -61,7 +61,7 @@ static struct citext_notes *notes_new(const struct catalog *c, const struct sear
                              .hstore_schema = hidden_schema(c, path, HSTORE_MARK_ID),
                              .mem = mem};
 
-    q.for_dump = for_dump && q.schema != NULL;
+    q.for_dump = for_dump;
     return q.schema == NULL && q.hstore_schema == NULL ? NULL : ARENA_COPY(mem, &q, 1, 0);
 }
 
@@ -144,6 +144,11 @@ static struct expr *node(struct citext_notes *q, struct expr e)
     return ARENA_COPY(q->mem, &e, 1, 0);
 }
 
+static const char *schema_of(const struct citext_notes *q, enum sql_type type)
+{
+    return type == TYPE_CITEXT ? q->schema : type == TYPE_HSTORE ? q->hstore_schema : NULL;
+}
+
 static struct expr *operation(struct citext_notes *q, struct expr *left, const char *sign,
                               struct expr *right)
 {
@@ -178,12 +183,13 @@ static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type
 }
 
 /* Unlike cast(), it names the type as it is printed, so it also serves citext_qualify(). */
-static struct expr *as_citext(struct citext_notes *q, struct expr *arg, bool is_array)
+static struct expr *as_type(struct citext_notes *q, struct expr *arg, enum sql_type type,
+                            bool is_array)
 {
-    return node(
-        q, (struct expr){
-               .kind = EXPR_CAST,
-               .cast = {arg, {.schema = q->schema, .name = "citext", .array_dims = is_array}}});
+    const struct type_name name = {
+        .schema = schema_of(q, type), .name = type_info(type)->name, .array_dims = is_array};
+
+    return node(q, (struct expr){.kind = EXPR_CAST, .cast = {arg, name}});
 }
 
 static enum sql_type type_of(const struct citext_notes *q, const struct expr *e)
@@ -193,36 +199,50 @@ static enum sql_type type_of(const struct citext_notes *q, const struct expr *e)
     return n != NULL ? n->type : TYPE_UNKNOWN;
 }
 
-static bool ignores_case(enum sql_type left, enum sql_type right)
+/* Returns the extension's type whose equality compares these, unless that is found without its
+ * schema; otherwise TYPE_UNKNOWN. A missing one of hstore is an error, and only in PostgreSQL. */
+static enum sql_type hidden_equality(const struct citext_notes *q, enum sql_type left,
+                                     enum sql_type right)
 {
     const struct func *eq;
 
-    return (left == TYPE_CITEXT || right == TYPE_CITEXT) &&
-           oper_resolve(NULL, "=", left, right, 0, &eq, NULL) == ST_OK &&
-           eq->args[0] == TYPE_CITEXT;
+    if (left == TYPE_HSTORE || right == TYPE_HSTORE)
+        return q->for_dump && q->hstore_schema != NULL ? TYPE_HSTORE : TYPE_UNKNOWN;
+    return q->schema != NULL && (left == TYPE_CITEXT || right == TYPE_CITEXT) &&
+                   oper_resolve(NULL, "=", left, right, 0, &eq, NULL) == ST_OK &&
+                   eq->args[0] == TYPE_CITEXT
+               ? TYPE_CITEXT
+               : TYPE_UNKNOWN;
 }
 
-static bool compares_citext(const struct citext_notes *q, const struct expr *left,
-                            const struct expr *right)
+static enum sql_type compared_as(const struct citext_notes *q, const struct expr *left,
+                                 const struct expr *right)
 {
-    return ignores_case(type_of(q, left), type_of(q, right));
+    return hidden_equality(q, type_of(q, left), type_of(q, right));
 }
 
-/* Values of citext compare as these texts do. */
-static struct expr *folded(struct citext_notes *q, struct expr *e)
+/* Values of citext or hstore compare as these texts do. A literal of hstore is normalized first. */
+static struct expr *folded(struct citext_notes *q, struct expr *e, enum sql_type type)
 {
-    struct expr *call = parsed(q, "pg_catalog.lower(NULL)");
+    struct expr *call;
 
+    if (type == TYPE_HSTORE)
+        return cast(q, type_of(q, e) == type ? e : as_type(q, e, type, false), TYPE_TEXT);
+    call = parsed(q, "pg_catalog.lower(NULL)");
     call->func.args.items[0] = cast(q, e, TYPE_TEXT);
     return call;
 }
 
-static void fold_both(struct citext_notes *q, struct expr **left, struct expr **right)
+/* Returns false if nothing changes. */
+static bool fold_both(struct citext_notes *q, struct expr **left, struct expr **right)
 {
-    if (!compares_citext(q, *left, *right))
-        return;
-    *left = folded(q, *left);
-    *right = folded(q, *right);
+    const enum sql_type type = compared_as(q, *left, *right);
+
+    if (type == TYPE_UNKNOWN)
+        return false;
+    *left = folded(q, *left, type);
+    *right = folded(q, *right, type);
+    return true;
 }
 
 static struct expr *copy_row(struct citext_notes *q, const struct expr *row)
@@ -242,10 +262,8 @@ static bool fold_rows(struct citext_notes *q, struct expr **left, struct expr **
         return false;
     *left = copy_row(q, *left);
     *right = copy_row(q, *right);
-    for (size_t i = 0; i < (*left)->list.n; i++) {
-        found |= compares_citext(q, (*left)->list.items[i], (*right)->list.items[i]);
-        fold_both(q, &(*left)->list.items[i], &(*right)->list.items[i]);
-    }
+    for (size_t i = 0; i < (*left)->list.n; i++)
+        found |= fold_both(q, &(*left)->list.items[i], &(*right)->list.items[i]);
     return found;
 }
 
@@ -282,12 +300,12 @@ static bool has_citext_operator(const struct note *n)
     return op != NULL && op->args[0] == TYPE_CITEXT && n->type == TYPE_BOOL;
 }
 
-static const char *spelled(struct citext_notes *q, const char *sign)
+static const char *spelled(struct citext_notes *q, const char *schema, const char *sign)
 {
     struct buf out = {0};
 
     buf_printf(&out, "OPERATOR(");
-    deparse_ident(&out, q->schema);
+    deparse_ident(&out, schema);
     buf_printf(&out, ".%s)", sign);
     return buf_finish(&out, q->mem);
 }
@@ -300,8 +318,8 @@ static struct expr *comparison(struct citext_notes *q, struct expr *left, const 
 
     if (left->kind == EXPR_ROW) {
         *io_found |= fold_rows(q, &e.op.left, &e.op.right);
-    } else if (compares_citext(q, left, right)) {
-        e.op.schema = q->schema;
+    } else if (compared_as(q, left, right) != TYPE_UNKNOWN) {
+        e.op.schema = schema_of(q, compared_as(q, left, right));
         *io_found = true;
     }
     return ARENA_COPY(q->mem, &e, 1, 0);
@@ -322,8 +340,8 @@ static bool in_as_array(struct citext_notes *q, struct expr *e)
     }
     array = node(q, (struct expr){.kind = EXPR_ARRAY, .list = items});
     *e = (struct expr){.kind = EXPR_ANY_ARRAY,
-                       .any_array = {arg, spelled(q, e->in.negated ? "<>" : "="), e->in.negated,
-                                     as_citext(q, array, true)}};
+                       .any_array = {arg, spelled(q, q->schema, e->in.negated ? "<>" : "="),
+                                     e->in.negated, as_type(q, array, TYPE_CITEXT, true)}};
     return true;
 }
 
@@ -339,7 +357,8 @@ static void qualify_in(struct citext_notes *q, struct expr *e)
         if (e->in.arg->kind == EXPR_ROW || type == TYPE_TEXT)
             all.items[i] = comparison(q, e->in.arg, sign, all.items[i], &found);
         else if (type == TYPE_UNKNOWN && type_of(q, e->in.arg) == TYPE_UNKNOWN)
-            all.items[i] = operation(q, e->in.arg, sign, as_citext(q, all.items[i], false));
+            all.items[i] =
+                operation(q, e->in.arg, sign, as_type(q, all.items[i], TYPE_CITEXT, false));
         else
             all.items[i] = operation(q, e->in.arg, sign, all.items[i]);
     }
@@ -395,9 +414,9 @@ static void qualify_operator(struct citext_notes *q, struct expr *e)
     if (e->kind == EXPR_OP)
         e->op.schema = q->schema;
     else if (e->kind == EXPR_ANY_ARRAY)
-        e->any_array.op = spelled(q, e->any_array.op);
+        e->any_array.op = spelled(q, q->schema, e->any_array.op);
     else if (e->kind == EXPR_SUBQUERY)
-        e->subquery.op = spelled(q, e->subquery.op);
+        e->subquery.op = spelled(q, q->schema, e->subquery.op);
     else if (e->kind == EXPR_LIKE)
         *e = *operation(q, e->like.arg, likes[e->like.like == LIKE_ILIKE][e->like.negated],
                         e->like.pattern);
@@ -439,11 +458,15 @@ static void qualify(struct citext_notes *q, const struct note *n)
     if (e->kind == EXPR_OP && q->hstore_schema != NULL && has_hstore_operator(q, e)) {
         e->op.schema = q->hstore_schema;
         q->changed = true;
-    } else if (q->schema == NULL) {
-        return;
+    } else if (e->kind == EXPR_ANY_ARRAY && q->for_dump && q->hstore_schema != NULL &&
+               operator_of(n->bound) != NULL && operator_of(n->bound)->args[0] == TYPE_HSTORE) {
+        e->any_array.op = spelled(q, q->hstore_schema, e->any_array.op);
+        q->changed = true;
     } else if (compares_rows(e)) {
         if (q->for_dump)
             qualify_rows(q, e);
+    } else if (q->schema == NULL) {
+        return;
     } else if (e->kind == EXPR_BETWEEN) {
         qualify_between(q, e);
     } else if (has_citext_operator(n)) {
@@ -481,30 +504,43 @@ bool citext_qualify(const struct catalog *c, const struct func_env *env, struct 
 
 static void respell_case(struct citext_notes *q, struct expr *e)
 {
+    const enum sql_type type = type_of(q, e->kase.arg);
     struct case_when *whens = e->kase.whens;
-    size_t n_citext = 0;
+    size_t n_hidden = 0;
     bool found = false;
 
     for (size_t i = 0; i < e->kase.n_whens; i++)
-        n_citext += compares_citext(q, e->kase.arg, whens[i].when);
-    if (n_citext == 0 || type_of(q, e->kase.arg) != TYPE_CITEXT)
+        n_hidden += compared_as(q, e->kase.arg, whens[i].when) != TYPE_UNKNOWN;
+    if (n_hidden == 0 || schema_of(q, type) == NULL)
         return;
     for (size_t i = 0; i < e->kase.n_whens; i++)
-        whens[i].when = n_citext == e->kase.n_whens
-                            ? folded(q, whens[i].when)
+        whens[i].when = n_hidden == e->kase.n_whens
+                            ? folded(q, whens[i].when, type)
                             : comparison(q, e->kase.arg, "=", whens[i].when, &found);
-    e->kase.arg = found ? NULL : folded(q, e->kase.arg);
+    e->kase.arg = found ? NULL : folded(q, e->kase.arg, type);
     q->changed = true;
 }
 
+static void respell_hstore_in(struct citext_notes *q, struct expr *e)
+{
+    bool found = false;
+
+    for (size_t i = 0; i < e->in.list.n; i++)
+        found |= compared_as(q, e->in.arg, e->in.list.items[i]) == TYPE_HSTORE;
+    for (size_t i = 0; found && i < e->in.list.n; i++)
+        e->in.list.items[i] = folded(q, e->in.list.items[i], TYPE_HSTORE);
+    if (found)
+        e->in.arg = folded(q, e->in.arg, TYPE_HSTORE);
+}
+
 /* array_remove() compares by the type's own equality, whatever the path. */
-static void respell_nullif(struct citext_notes *q, struct expr *e)
+static void respell_nullif(struct citext_notes *q, struct expr *e, enum sql_type type)
 {
     struct expr *item = parsed(q, "(pg_catalog.array_remove(ARRAY[NULL], NULL))[1]");
     struct expr **args = item->subscript.arg->func.args.items;
 
-    args[0]->list.items[0] = cast(q, e->list.items[0], TYPE_CITEXT);
-    args[1] = cast(q, e->list.items[1], TYPE_CITEXT);
+    args[0]->list.items[0] = cast(q, e->list.items[0], type);
+    args[1] = cast(q, e->list.items[1], type);
     *e = *item;
 }
 
@@ -523,7 +559,7 @@ static void find_subquery(void *arg, const struct bx *e, unsigned level)
 }
 
 /* Folds the items of a row, and the columns of the subquery that it is compared with. */
-static void respell_row_query(struct citext_notes *q, const struct note *n, struct expr *row,
+static void respell_row_query(struct citext_notes *q, const struct note *n, struct expr_list row,
                               struct expr *subquery)
 {
     struct subquery_search s = {.ast = subquery};
@@ -532,17 +568,22 @@ static void respell_row_query(struct citext_notes *q, const struct note *n, stru
     bool found = false;
 
     bx_walk(n->bound, find_subquery, &s);
-    if (s.found == NULL || s.found->n_visible != row->list.n)
+    if (s.found == NULL || s.found->n_visible != row.n)
         return;
-    for (size_t i = 0; i < row->list.n; i++) {
-        bool folds = ignores_case(type_of(q, row->list.items[i]), s.found->out_vars[i]->type);
+    for (size_t i = 0; i < row.n; i++) {
+        const enum sql_type type =
+            hidden_equality(q, type_of(q, row.items[i]), s.found->out_vars[i]->type);
+        const bool folds = type != TYPE_UNKNOWN;
         const char *name = arena_printf(q->mem, "c%zu", i + 1), *comma = i > 0 ? ", " : "";
 
         names = arena_printf(q->mem, "%s%s%s", names, comma, name);
-        targets = arena_printf(q->mem, folds ? "%s%spg_catalog.lower(%s::text)" : "%s%s%s", targets,
-                               comma, name);
+        targets = arena_printf(q->mem,
+                               !folds                ? "%s%s%s"
+                               : type == TYPE_HSTORE ? "%s%s%s::text"
+                                                     : "%s%spg_catalog.lower(%s::text)",
+                               targets, comma, name);
         if (folds)
-            row->list.items[i] = folded(q, row->list.items[i]);
+            row.items[i] = folded(q, row.items[i], type);
         found |= folds;
     }
     if (!found)
@@ -553,23 +594,37 @@ static void respell_row_query(struct citext_notes *q, const struct note *n, stru
     subquery->subquery.select = around;
 }
 
+/* Returns whether it compares with = or <> of hstore. */
+static bool compares_hstore(const struct note *n)
+{
+    const struct func *op = operator_of(n->bound);
+
+    return op != NULL && op->args[0] == TYPE_HSTORE &&
+           (strcmp(op->name, "=") == 0 || strcmp(op->name, "<>") == 0);
+}
+
 static void respell(struct citext_notes *q, const struct note *n)
 {
     struct expr *e = n->e;
 
     if (e->kind == EXPR_DISTINCT && !compares_rows(e))
-        fold_both(q, &e->binary.left, &e->binary.right);
+        (void)fold_both(q, &e->binary.left, &e->binary.right); /* it is printed either way */
     else if (e->kind == EXPR_DISTINCT)
         qualify_rows(q, e);
     else if (e->kind == EXPR_CASE && e->kase.arg != NULL)
         respell_case(q, e);
-    else if (e->kind == EXPR_NULLIF && compares_citext(q, e->list.items[0], e->list.items[1]))
-        respell_nullif(q, e);
+    else if (e->kind == EXPR_NULLIF &&
+             compared_as(q, e->list.items[0], e->list.items[1]) != TYPE_UNKNOWN)
+        respell_nullif(q, e, compared_as(q, e->list.items[0], e->list.items[1]));
+    else if (e->kind == EXPR_IN)
+        respell_hstore_in(q, e);
     else if (e->kind == EXPR_OP && compares_rows(e) && e->op.right->kind == EXPR_SUBQUERY)
-        respell_row_query(q, n, e->op.left, e->op.right);
+        respell_row_query(q, n, e->op.left->list, e->op.right);
     else if (e->kind == EXPR_SUBQUERY && e->subquery.left != NULL &&
              e->subquery.left->kind == EXPR_ROW && e->subquery.left->list.n > 1)
-        respell_row_query(q, n, e->subquery.left, e);
+        respell_row_query(q, n, e->subquery.left->list, e);
+    else if (e->kind == EXPR_SUBQUERY && e->subquery.left != NULL && compares_hstore(n))
+        respell_row_query(q, n, (struct expr_list){&e->subquery.left, 1}, e);
 }
 
 static struct expr *column_of(struct citext_notes *q, const char *table, const char *name)
@@ -612,10 +667,8 @@ static struct expr *join_condition(struct citext_notes *q, const struct join_not
         if (right == NULL)
             return NULL;
         one = operation(q, left, "=", right);
-        if (eq->func.func->args[0] == TYPE_CITEXT)
-            *io_found = true;
-        else
-            one->op.schema = NULL;
+        one->op.schema = schema_of(q, eq->func.func->args[0]);
+        *io_found |= one->op.schema != NULL;
         all = all != NULL ? pair(q, EXPR_AND, all, one) : one;
     }
     return all;
@@ -711,11 +764,9 @@ void citext_respell(struct citext_notes *q, bool operators)
 {
     if (q == NULL)
         return;
-    if (q->schema != NULL)
-        respell_joins(q);
+    respell_joins(q);
     for (size_t i = 0; i < q->n; i++) {
-        if (q->schema != NULL)
-            respell(q, &q->items[i]);
+        respell(q, &q->items[i]);
         if (operators)
             qualify(q, &q->items[i]);
     }
