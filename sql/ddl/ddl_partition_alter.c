@@ -263,6 +263,28 @@ bool ddl_is_in_tree(const struct change *c, const struct table *t)
     return c->tree != 0 && t != NULL;
 }
 
+static enum status refuse_attached_key(const struct index *above, const struct table *member,
+                                       const struct index *key, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                  "cannot drop index %s because other objects depend on it", above->name);
+    (void)err_detail(err, "constraint %s on table %s depends on index %s", key->name, member->name,
+                     above->name);
+    return err_hint(err, "Use DROP ... CASCADE to drop the dependent objects too.");
+}
+
+/* The partition's rows are stored by that key, so it cannot go with the index above it. */
+static enum status detach_primary_key(struct change *c, const struct table *member, struct err *err)
+{
+    struct table *copy = table_copy(c, ddl_latest(c, member), 0);
+    struct index *key = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
+
+    ddl_notice(c->env, SQLSTATE_OK, "NOTICE", "table %s keeps its primary key %s", member->name,
+               key->name);
+    key->parent_link = 0;
+    return put_table(c, copy, err);
+}
+
 enum status ddl_drop_attached(struct change *c, const struct table *t, const struct index *ix,
                               bool cascade, struct err *err)
 {
@@ -274,8 +296,11 @@ enum status ddl_drop_attached(struct change *c, const struct table *t, const str
 
         if (own == NULL)
             continue;
+        if (!cascade && (own->primary || own->constraint))
+            return refuse_attached_key(ix, member, own, err);
         TRY(ddl_drop_attached(c, member, own, cascade, err));
-        TRY(ddl_take_out_index(c, member, own, cascade, err));
+        TRY(own->primary ? detach_primary_key(c, member, err)
+                         : ddl_take_out_index(c, member, own, cascade, err));
     }
 out:
     return st;
