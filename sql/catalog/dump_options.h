@@ -21,6 +21,9 @@ struct func_env;
  * creates indexes after loading the rows, which is too late for these policies. */
 #define OPTION_PLACEMENT_SETUP "placement_setup"
 
+/* As the value of "history", it keeps changes = on from giving the table a history of its own. */
+#define HISTORY_DEFAULT "default"
+
 /* The name of the foreign key that INTERLEAVE IN PARENT creates, for SHOW CREATE. With it, the key
  * columns need not have the parent's names: either side may have been renamed or widened. */
 #define OPTION_INTERLEAVE_CONSTRAINT "interleave_constraint"

@@ -57,9 +57,10 @@ struct change {
     bool cascading;                /* a drop is removing parts whose dependents it has found */
     bool defers_foreign_keys;      /* ATTACH PARTITION checks the inherited ones at its end */
     bool changed;
-    bool places;    /* it has written a placement policy */
-    bool truncates; /* no row is written under the ids that it takes */
-    uint64_t job;   /* that does the rest; 0: nothing is left to be done */
+    bool places;                    /* it has written a placement policy */
+    bool truncates;                 /* no row is written under the ids that it takes */
+    uint32_t keeps_default_history; /* the table that has asked for HISTORY_DEFAULT, or 0 */
+    uint64_t job;                   /* that does the rest; 0: nothing is left to be done */
 };
 
 /* ddl_claim.c. ST_ABORT with c->outdated: the catalog has changed meanwhile. */

@@ -343,12 +343,22 @@ enum status ddl_follow_changes(struct change *c, const struct table *was, struct
         return ST_OK;
     if (was != NULL && check_not_turned_off(c, t, err) != ST_OK)
         return ST_REJECT;
-    if (t->n_levels > 0 || place_own_history_ns(c->catalog, t) != 0 ||
+    if (t->n_levels > 0 || t->id == c->keeps_default_history ||
+        place_own_history_ns(c->catalog, t) != 0 ||
         place_history_ns(place_own(c->catalog, &(struct place){.table = NULL})) != 0 ||
         c->env->history_ns >= CHANGES_HISTORY_S * (int64_t)NS_PER_S)
         return ST_OK;
     t->history_ns = CHANGES_HISTORY_S * (int64_t)NS_PER_S;
     return catalog_keep(c->txn, t->id, t->history_ns, err);
+}
+
+static bool is_default_history(const struct table_option *o)
+{
+    const struct datum *v =
+        o->value == NULL || o->value->kind != EXPR_CONST ? NULL : &o->value->konst.value;
+
+    return v != NULL && !v->null && (v->type == TYPE_UNKNOWN || v->type == TYPE_TEXT) &&
+           bytes_eq(v->s, bytes_str(HISTORY_DEFAULT));
 }
 
 enum status ddl_set_options(struct change *c, struct table *t, const struct table_options *options,
@@ -393,7 +403,9 @@ enum status ddl_set_options(struct change *c, struct table *t, const struct tabl
             return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                            "temporary tables have no history");
         t->history_ns = 0;
-        if (!resets) {
+        if (!resets && is_default_history(o)) {
+            c->keeps_default_history = t->id;
+        } else if (!resets) {
             TRY(span_of(o, HISTORY_MIN_S, TXN_HISTORY_MAX_S / 86400, &t->history_ns, err));
             t->history_ns *= 1000;
         }

@@ -184,6 +184,9 @@ static void add_table(struct options *o, const struct object *table)
         add(o, OPTION_PROTECTED, PROTECTED_VALUE);
     if (table_declares_history(t))
         add_span(o, "history", t->history_ns / 1000);
+    else if (t->changes && !t->changes_implied && t->n_levels == 0 &&
+             dump_is_reading(o->from.env) && place_table_history_ns(o->from.catalog, t, 0) == 0)
+        add(o, "history", HISTORY_DEFAULT);
     if (t->cache_lease_ns != 0)
         add_span(o, "cache_lease", t->cache_lease_ns / 1000);
     if (t->changes && !t->changes_implied)
