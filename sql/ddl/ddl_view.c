@@ -214,19 +214,31 @@ out:
     return st;
 }
 
+/* The change does not depend on the table that has the name, so it must not wait for that one's
+ * changes. The name that it takes is locked as a new one. */
+static void rename_row_id_if_taken(struct change *c, const struct table *t, struct index *ix)
+{
+    struct uses *watching = ddl_begin_search(c);
+
+    if (index_name_taken(c, NULL, ix->name))
+        ix->name = free_index_name(c, t, t->name, NULL, "rowid");
+    ddl_end_search(c, watching);
+}
+
 /* Their names must be free in c->schema. That of a hidden row id's, which nobody has chosen, gives way. */
 static enum status move_indexes(struct change *c, struct table *t, struct err *err)
 {
     for (size_t i = 0; i < t->n_indexes; i++) {
         struct index *ix = (struct index *)(uintptr_t)&t->indexes[i]; /* of our own copy */
 
-        if (ix->name[0] == '\0' || !index_name_taken(c, NULL, ix->name))
+        if (ix->name[0] == '\0')
             continue;
-        if (i > 0 || table_row_id(t) < 0)
+        if (i == 0 && table_row_id(t) >= 0)
+            rename_row_id_if_taken(c, t, ix);
+        else if (index_name_taken(c, NULL, ix->name))
             return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_TABLE,
                            "relation \"%s\" already exists in schema \"%s\"", ix->name,
                            catalog_schema_name(c->catalog, c->schema));
-        ix->name = free_index_name(c, t, t->name, NULL, "rowid");
     }
     return ST_OK;
 }
