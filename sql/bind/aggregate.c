@@ -55,8 +55,9 @@ static struct qual_name name_of(struct binder *b, struct aggregate_call call)
                               .name = o != NULL ? o->name : "?"};
 }
 
-enum status aggregate_check_step(const struct aggregate_def *a, const struct bx *step,
-                                 const enum sql_type *types, size_t n, struct err *err)
+enum status aggregate_check_step(const struct bind_options *opts, const struct aggregate_def *a,
+                                 const struct bx *step, const enum sql_type *types, size_t n,
+                                 struct err *err)
 {
     const struct cast *first = n > 1 ? cast_find(types[1], types[0], CAST_IMPLICIT) : NULL;
 
@@ -64,7 +65,9 @@ enum status aggregate_check_step(const struct aggregate_def *a, const struct bx 
         return err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                        "return type of transition function %s is not %s", step->func.func->name,
                        type_called(types[0]).s);
-    if (step->func.func->lax || a->initial != NULL || (first != NULL && first->relabel))
+    /* ALTER FUNCTION may have made it strict. Such an aggregate fails only when it is called. */
+    if (opts->loading || step->func.func->lax || a->initial != NULL ||
+        (first != NULL && first->relabel))
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_FUNCTION_DEFINITION,
                    "must not omit initial value when transition function is strict and transition "
@@ -82,7 +85,7 @@ static enum status bind_functions(struct binder *b, const struct aggregate_def *
     types[0] = u->initial.type;
     memcpy(types + 1, u->agg.args, (n - 1) * sizeof *types);
     TRY(bind_call_of(b, name_of(b, a->step), types, n, &step, err));
-    TRY(aggregate_check_step(a, step, types, n, err)); /* ALTER FUNCTION may have made it strict */
+    TRY(aggregate_check_step(b->opts, a, step, types, n, err));
     if (aggregate_call_exists(a->final))
         TRY(bind_call_of(b, name_of(b, a->final), types, 1, &final, err));
     if (a->initial != NULL)

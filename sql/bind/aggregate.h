@@ -18,8 +18,9 @@ enum status aggregate_bind_named(const struct bind_options *opts, const struct q
                                  struct err *err) MRD_CHECKED;
 /* 42804 unless the step returns the state's type; 42P13 if it needs an initial value. types:
  * the state's, then the arguments'. */
-enum status aggregate_check_step(const struct aggregate_def *a, const struct bx *step,
-                                 const enum sql_type *types, size_t n, struct err *err) MRD_CHECKED;
+enum status aggregate_check_step(const struct bind_options *opts, const struct aggregate_def *a,
+                                 const struct bx *step, const enum sql_type *types, size_t n,
+                                 struct err *err) MRD_CHECKED;
 
 /* For the binder: the aggregate as the executor runs it for such arguments. Equal uses share
  * one. */

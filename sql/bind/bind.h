@@ -552,7 +552,7 @@ struct bind_options {
     bool as_in_job;      /* the bodies of functions resolve names without the search path */
     bool as_written;     /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
     bool of_bytes;       /* the catalog holds all databases, and this is for one in SQL_ASCII */
-    bool hollow_views;   /* views have only their columns, so the result must not be run */
+    bool loading;        /* for a dump or restore to store; views are hollow, so never run it */
     bool lenient;        /* only `uses` are needed: an expression that fails counts as NULL */
 };
 

@@ -103,7 +103,7 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
         .of_bytes = catalog_stores_bytes(b->opts->catalog, use->object->schema),
         .staging = is_staging_name(schema) ? schema : NULL,
         .by_names = f->form == BODY_STRING,
-        .hollow_views = b->opts->hollow_views,
+        .loading = b->opts->loading,
         .mem = b->mem,
         .params = &body->params,
         .statistics = b->opts->statistics,

@@ -44,7 +44,7 @@ enum status bind_view(struct binder *b, struct block *k, const struct object *vi
     enum status st = ST_OK;
 
     TRY(field_pins_check(b->opts->catalog, view, err));
-    if (opts->as_written || opts->hollow_views) {
+    if (opts->as_written || opts->loading) {
         *out = rte_of_query(b, k, columns_as_nulls(b, view));
         return ST_OK;
     }
@@ -230,7 +230,7 @@ static enum status find_why_read_only(const struct bind_options *opts, const str
                                .env = &env,
                                .mem = opts->mem,
                                .as_written = opts->as_written,
-                               .hollow_views = opts->hollow_views};
+                               .loading = opts->loading};
     struct stmt stmt = {.kind = STMT_SELECT, .select = (struct select_stmt *)(uintptr_t)s};
     struct bound bound = {.query = &(struct query){0}};
     bool plain = s->order_by.n == 0;

@@ -181,6 +181,7 @@ enum status ddl_define_aggregate(struct change *c, const struct aggregate_option
                                  const struct function_type *state, struct function_def *io,
                                  struct err *err)
 {
+    const struct bind_options opts = ddl_storing_options(c, c->named);
     struct aggregate_def *a = arena_zalloc(c->mem, sizeof *a);
     const struct func_types settled = stand_ins();
     enum sql_type types[AGG_ARGS_MAX + 1] = {func_type_in(&settled, state->type)};
@@ -200,7 +201,7 @@ enum status ddl_define_aggregate(struct change *c, const struct aggregate_option
     if (a->initial != NULL && !function_type_is_polymorphic(state->type))
         TRY(settle_initial(c, a, err));
     TRY(find_call(c, &options->step, types, io->n_args + 1, &a->step, &call, err));
-    TRY(aggregate_check_step(a, call, types, io->n_args + 1, err));
+    TRY(aggregate_check_step(&opts, a, call, types, io->n_args + 1, err));
     io->result = *state;
     if (options->final.name != NULL) {
         TRY(find_call(c, &options->final, types, 1, &a->final, &call, err));

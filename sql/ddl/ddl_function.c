@@ -492,10 +492,8 @@ bool ddl_checks_bodies(const struct change *c)
 
 struct bind_options ddl_storing_options(const struct change *c, const struct catalog *catalog)
 {
-    return (struct bind_options){.catalog = catalog,
-                                 .env = c->env->env,
-                                 .mem = c->mem,
-                                 .hollow_views = !ddl_checks_bodies(c)};
+    return (struct bind_options){
+        .catalog = catalog, .env = c->env->env, .mem = c->mem, .loading = !ddl_checks_bodies(c)};
 }
 
 static enum status taken(const struct object *o, struct err *err)

@@ -195,7 +195,7 @@ enum status ddl_create_view(struct change *c, const void *stmt, struct err *err)
     enum status st = ST_OK;
 
     TRY(kept_query(&opts, s->select, &s->columns, &v, err));
-    if (opts.hollow_views && !ddl_is_free(c))
+    if (opts.loading && !ddl_is_free(c))
         TRY(check_chain(c, &v, err));
     v.check = s->check;
     TRY(ddl_first_view_options(c, &s->options, &v, err));

@@ -13,7 +13,7 @@ enum status session_check_matview(struct session *s, const struct stmt *stmt, st
     struct bind_options opts = {.catalog = s->catalog,
                                 .env = &s->env,
                                 .mem = mem,
-                                .hollow_views = !routine_bodies_are_checked(&s->env)};
+                                .loading = !routine_bodies_are_checked(&s->env)};
     struct view_def *query = arena_zalloc(mem, sizeof *query);
     enum status st = ST_OK;
 

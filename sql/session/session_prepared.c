@@ -537,7 +537,7 @@ static void choose_checks(const struct session *s, const struct prepared *p,
                           const struct bind_rights *rights, struct bind_options *io)
 {
     io->rights = p->needs_no_rights ? NULL : rights;
-    io->hollow_views = p->needs_no_rights && !routine_bodies_are_checked(&s->env);
+    io->loading = p->needs_no_rights && !routine_bodies_are_checked(&s->env);
 }
 
 /* values NULL: a generic plan. */
