@@ -249,8 +249,9 @@ static enum status run_batch(struct wt_session *s, const struct wt_commit *c, st
         (void)ws->rollback_transaction(ws, NULL); /* st is the result */
         return st;
     }
-    /* A commit that fails rolls back. */
-    st = check(s, ws->commit_transaction(ws, c->syncs ? "sync=on" : "sync=off"), "commit", err);
+    /* A commit that fails rolls back. The connection's default is not to sync, and parsing an
+     * option costs as much as writing a row. */
+    st = check(s, ws->commit_transaction(ws, c->syncs ? "sync=on" : NULL), "commit", err);
     if (st == ST_OK && io_edits != NULL)
         *io_edits = rest;
     return st;
