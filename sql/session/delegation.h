@@ -43,8 +43,8 @@ const enum delegation_mode *delegation_mode_of(const struct session *s);
 
 struct delegation_offer {
     struct delegation_hints *hints; /* the node's */
-    /* Counts the transactions of the batch. It returns 0 unless that is closed, and the client has
-     * seen nothing of it. Most batches never need the answer. */
+    /* Counts the transactions of the batch. It returns 0 unless that is closed or may still be, and
+     * the client has seen nothing of it. Most batches never need the answer. */
     unsigned (*count_transactions)(void *arg);
     void *arg;
 };

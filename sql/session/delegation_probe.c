@@ -142,7 +142,7 @@ static enum status end_probe(struct session *s, struct txn_leader at, struct err
     if (at.node == 0 && is_forced(s))
         at = txn_locate_tablet(space, TXN_CATALOG_GROUP);
     if (at.node == 0 || (!is_forced(s) && (at.node == txn_node(space) || has_run_long(s))) ||
-        s->batch.kept || s->txn == NULL || n_unportable != d->n_unportable ||
+        s->batch.kept || s->batch.stream || s->txn == NULL || n_unportable != d->n_unportable ||
         is_tied_to_gateway(s) || !residencies_admit(s, at.node) ||
         txn_new_id(space, &d->grant.id, NULL) != ST_OK)
         return ST_OK;

@@ -125,6 +125,23 @@ enum status overlap_admit(struct session *s, const struct prepared *p, struct er
     return overlap_await(s, err);
 }
 
+void overlap_note_error(struct session *s, const struct err *err)
+{
+    struct overlap *o = s->overlap;
+    bool repeats;
+
+    if (!is_active(s) || __atomic_load_n(&s->cancel, __ATOMIC_RELAXED) ||
+        (strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) != 0 &&
+         strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0))
+        return;
+    pthread_mutex_lock(&o->mu);
+    repeats = state_locked(o) == IN_FLIGHT;
+    o->is_doomed |= repeats;
+    pthread_mutex_unlock(&o->mu);
+    if (repeats)
+        session_stats_retry(s);
+}
+
 void overlap_follow(struct session *s)
 {
     if (is_active(s))

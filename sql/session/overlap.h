@@ -51,6 +51,9 @@ struct prepared;
 enum status overlap_await(struct session *s, struct err *err) MRD_CHECKED;
 /* Does the same unless the statement may run speculatively. */
 enum status overlap_admit(struct session *s, const struct prepared *p, struct err *err) MRD_CHECKED;
+/* Dooms the batch if its statement has timed out while earlier commits are in flight, since it may
+ * only have waited for those. */
+void overlap_note_error(struct session *s, const struct err *err);
 /* Orders s->txn, which has just begun for writing, behind the commits. */
 void overlap_follow(struct session *s);
 /* Proposes the commit of s->txn and takes the transaction, if the frontend wants that and it can be

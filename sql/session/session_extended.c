@@ -21,6 +21,8 @@ static enum status fail(struct session *s, enum status st, struct err *err)
         session_name_types(s, err);
         session_log_denied(s, err);
         session_statement_failed(s, st);
+        if (err != NULL)
+            overlap_note_error(s, err);
     }
     s->sink = NULL;
     return st;

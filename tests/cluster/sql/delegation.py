@@ -495,6 +495,27 @@ def case_duplicates():
         expect(c, "there", "UPDATE t SET v = v + 1 WHERE k = 9 RETURNING v", [str(value)])
 
 
+def case_piecemeal():
+    """The gateway's messages are delayed, so it waits long for the rest of a batch."""
+    reset()
+    c, put = Client(), parse("INSERT INTO e (v) VALUES ($1)") + run("", "x" * 1000)
+
+    def send_in_pieces():
+        c.socket.sendall(parse(BUMP) + run())
+        time.sleep(0.02)
+        return c.results(put * 40 + SYNC)
+
+    def is_delegated():
+        before = counts()
+        check(send_in_pieces(), [])
+        return counts() == [before[0] + 1, before[1]]
+
+    wait("a delegated batch", is_delegated)
+    c.socket.sendall(parse(BUMP) + run())  # without a Sync it runs all the same
+    wait("the lock", lambda: admin.run("SELECT 1 FROM pg_locks WHERE mode LIKE '%Exclusive%'"))
+    check(c.results(SYNC), [])
+
+
 def case_objective():
     """The gateway's messages are delayed by more than the objective allows."""
     reset("CREATE ROLE hasty LOGIN; GRANT ALL ON t TO hasty;"

@@ -54,11 +54,11 @@ struct closed_batch closed_batch_find(struct bytes received)
         bool defines = name != NULL && (msg.type == 'P' || msg.type == 'C');
 
         if (msg.type == 'Q' && msg.body.ptr == received.ptr + 5)
-            return (struct closed_batch){bytes_of(received.ptr, at), 1, 1};
+            return (struct closed_batch){bytes_of(received.ptr, at), 1, 1, false};
         if (msg.type == 0 || strchr("PBDECS", msg.type) == NULL ||
             (name != NULL && !is_ascii(name)) || (msg.type == 'S' && n_executes == 0) ||
             (defines && has_used && !(n_executes > 0 && msg.type == 'P' && name[0] == '\0')))
-            break;
+            return b;
         has_used |= (name != NULL && !defines) || msg.type == 'E';
         n_executes += msg.type == 'E';
         if (msg.type == 'S') {
@@ -67,6 +67,7 @@ struct closed_batch closed_batch_find(struct bytes received)
             b.n_executes = n_executes;
         }
     }
+    b.may_close = b.n_transactions == 0 && received.len < WIRE_HOLD_MAX;
     return b;
 }
 

@@ -14,6 +14,7 @@ struct closed_batch {
     struct bytes messages;
     unsigned n_transactions; /* 0: there is none */
     unsigned n_executes;     /* a Query counts as one */
+    bool may_close;          /* there is none yet, but only its rest is missing */
 };
 
 /* Returns the longest one at the start of `received`, up to WIRE_HOLD_MAX bytes. */

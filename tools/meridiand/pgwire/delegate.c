@@ -2,14 +2,41 @@
  * The gateway's side of delegation: it offers a closed batch to its probe, and answers the client
  * with what the proxy has finished.
  */
+#include "base/mutant.h"
 #include "tools/meridiand/pgwire/pipeline.h"
 #include "tools/meridiand/pgwire/remote_batch.h"
+
+enum { GAP_MIN_MS = 2, GATHER_MAX_MS = 250 };
 
 static unsigned count_transactions(void *conn)
 {
     const struct conn *c = conn;
+    struct closed_batch batch;
 
-    return c->w.held && !c->seen ? closed_batch_find(wire_held(&c->w)).n_transactions : 0;
+    if (!c->w.held || c->seen)
+        return 0;
+    batch = closed_batch_find(wire_held(&c->w));
+    return batch.may_close ? 1 : batch.n_transactions;
+}
+
+/* Many drivers write each statement of a batch by itself. A client that has sent neither Sync nor
+ * Flush waits for nothing, so it loses nothing if each pause takes as long as a request would. */
+static struct closed_batch gather_batch(struct conn *c, node_id node)
+{
+    struct closed_batch batch = closed_batch_find(wire_held(&c->w));
+    int64_t until = 0;
+
+    while (batch.may_close && !MUTATED(batch_not_awaited)) {
+        const int64_t now = mono_now();
+        const int64_t gap_ns = delegation_wait_ns(c->f->opts.delegations, node, GAP_MIN_MS) / 2;
+
+        if (until == 0)
+            until = now + GATHER_MAX_MS * (int64_t)NS_PER_MS;
+        if (now >= until || !wire_receive_within(&c->w, (int)(gap_ns / NS_PER_MS) + 1))
+            break;
+        batch = closed_batch_find(wire_held(&c->w));
+    }
+    return batch;
 }
 
 void delegate_offer(struct conn *c)
@@ -99,15 +126,17 @@ bool delegate_batch(struct conn *c, bool *out_alive)
     struct delegation_grant grant;
     const node_id node = c->has_offered ? delegation_found(c->s, &grant) : 0;
     struct closed_batch in;
-    struct batch_result result;
+    struct batch_result result = {.rest = REST_NOT_BEGUN};
 
     if (node == 0)
         return false;
     ASSERT(!c->seen); /* F19 */
     ASSERT(c->w.held && !c->rests);
-    in = closed_batch_find(wire_held(&c->w));
-    ASSERT(in.n_transactions > 0);
-    result = remote_batch_run(c, &in, node, &grant);
+    in = gather_batch(c, node);
+    if (in.n_transactions > 0)
+        result = remote_batch_run(c, &in, node, &grant);
+    else
+        delegation_learn(c->s, &(struct delegation_report){.is_unsuited = true});
     *out_alive = answer_client(c, &in, node, &result);
     buf_fini(&result.replies);
     buf_fini(&result.done.state);

@@ -254,6 +254,16 @@ bool wire_receive_now(struct wire *w)
     return true;
 }
 
+bool wire_receive_within(struct wire *w, int timeout_ms)
+{
+    ASSERT(w->held && w->in_end - w->hold_at < WIRE_HOLD_MAX);
+    if (!memory_pool_admits(w->in_cap, w->in_cap) ||
+        poll(&(struct pollfd){.fd = w->fd, .events = POLLIN}, 1, timeout_ms) <= 0)
+        return false;
+    make_room(w);
+    return wire_receive_now(w);
+}
+
 bool wire_message_at(const struct wire *w, size_t *io_at, struct wire_msg *out)
 {
     const size_t at = *io_at, len = at + 5 <= w->in_end ? get_be32(w->in + at + 1) : 0;

@@ -91,6 +91,8 @@ static inline struct bytes wire_held(const struct wire *w)
 bool wire_has_message(const struct wire *w); /* the next wire_read() will not wait */
 /* Takes what the socket has by now, without waiting, and without moving what is there. */
 bool wire_receive_now(struct wire *w);
+/* Waits so long for more bytes. It keeps those that are held, but may move them. */
+bool wire_receive_within(struct wire *w, int timeout_ms);
 /* Gives the message at an offset of `in`, and moves the offset behind it. False: it is incomplete. */
 bool wire_message_at(const struct wire *w, size_t *io_at, struct wire_msg *out);
 /* Returns the name of the statement that the next message binds, if that and all up to a Sync have
