@@ -113,6 +113,14 @@ static void *proxy_main(void *proxy_take)
     return NULL;
 }
 
+/* A connection may also be missing because it is being made. */
+static bool is_orphan(struct proxy *p, int64_t silent_ns)
+{
+    return silent_ns > delegation_wait_ns(p->all, p->gateway, 2 * DELEGATION_POKE_MS) &&
+           (!delegation_is_connected(p->all, p->gateway) ||
+            silent_ns > delegation_wait_ns(p->all, p->gateway, DELEGATION_SILENCE_MS));
+}
+
 /* F22: a proxy does not outlive its gateway's interest, or its node's frontend. */
 static void watch_locked(struct delegations *d, int64_t now)
 {
@@ -123,9 +131,7 @@ static void watch_locked(struct delegations *d, int64_t now)
             next = p->next;
             if (!is_busy(p) && (d->frontend == NULL || silent_ns > IDLE_MS * (int64_t)NS_PER_MS))
                 retire_locked(p);
-            else if (is_busy(p) &&
-                     (d->frontend == NULL ||
-                      silent_ns > delegation_wait_ns(d, p->gateway, DELEGATION_SILENCE_MS)))
+            else if (is_busy(p) && (d->frontend == NULL || is_orphan(p, silent_ns)))
                 recall_locked(p);
             else if (is_busy(p) && p->is_cancelled)
                 cancel_locked(p);
