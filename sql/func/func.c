@@ -323,21 +323,33 @@ static bool ambiguous_elsewhere(const struct call *c)
     return false;
 }
 
-/* How many are left: 1 is success, 0 none fits, more is ambiguous. */
-static size_t choose(struct candidates *cs, const struct call *c)
+/* Keeps the candidates that can be called. One that takes an argument's own type beats all that
+ * take none, so the casts of the others are not looked up then. `=` has dozens of those. */
+static void keep_callable(struct candidates *cs, const struct call *c)
 {
     size_t n = 0;
 
+    for (size_t i = 0; i < cs->n; i++)
+        if (exact_args(cs->item[i], c) > 0 && callable(cs->item[i], c))
+            cs->item[n++] = cs->item[i];
+    if (n == 0) {
+        for (size_t i = 0; i < cs->n; i++)
+            if (callable(cs->item[i], c))
+                cs->item[n++] = cs->item[i];
+    }
+    cs->n = n;
+}
+
+/* How many are left: 1 is success, 0 none fits, more is ambiguous. */
+static size_t choose(struct candidates *cs, const struct call *c)
+{
     for (size_t i = 0; i < cs->n; i++) {
         if (matches_exactly(cs->item[i], c)) {
             cs->item[0] = cs->item[i];
             return 1;
         }
     }
-    for (size_t i = 0; i < cs->n; i++)
-        if (callable(cs->item[i], c))
-            cs->item[n++] = cs->item[i];
-    cs->n = n;
+    keep_callable(cs, c);
     if (cs->n > 0 && ambiguous_elsewhere(c))
         return cs->n + 1;
     if (cs->n > 1)
