@@ -476,6 +476,17 @@ static const uint16_t letter_start[27] = {0,   28,  39,  91,  119, 139, 156, 164
                                           201, 202, 203, 224, 236, 260, 283, 307, 308,
                                           341, 384, 408, 421, 435, 445, 457, 459, 460};
 
+/* Compares as strcmp() does. Most words differ at their second letter, so a call would cost more
+ * than the comparison. */
+static int compare(const char *word, size_t len, const char *name)
+{
+    size_t i = 0;
+
+    while (i < len && name[i] != '\0' && word[i] == name[i])
+        i++;
+    return (i < len ? (unsigned char)word[i] : 0) - (unsigned char)name[i];
+}
+
 const struct keyword *keyword_find(const char *word, size_t len)
 {
     size_t low;
@@ -487,9 +498,9 @@ const struct keyword *keyword_find(const char *word, size_t len)
     high = letter_start[word[0] - 'a' + 1];
     while (low < high) {
         size_t mid = (low + high) / 2;
-        int c = strncmp(word, keywords[mid].name, len);
+        int c = compare(word, len, keywords[mid].name);
 
-        if (c == 0 && keywords[mid].name[len] == '\0')
+        if (c == 0)
             return &keywords[mid];
         if (c > 0)
             low = mid + 1;

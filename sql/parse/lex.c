@@ -71,7 +71,7 @@ static bool is_ident_start(int c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c >= 0x80;
 }
 
-static bool is_ident(int c)
+static inline bool is_ident(int c)
 {
     return is_ident_start(c) || is_digit(c) || c == '$';
 }
@@ -125,6 +125,15 @@ out:
 
 /* ---- words ---- */
 
+static void skip_ident(struct lexer *lx)
+{
+    size_t at = lx->at;
+
+    while (at < lx->text.len && is_ident(lx->text.ptr[at]))
+        at++;
+    lx->at = at;
+}
+
 static const char *fold(struct lexer *lx, size_t begin, size_t len)
 {
     char *s;
@@ -144,8 +153,7 @@ static enum status lex_word(struct lexer *lx, struct token *out)
     size_t begin = lx->at;
     const struct keyword *k;
 
-    while (is_ident(peek(lx, 0)))
-        lx->at++;
+    skip_ident(lx);
     out->str = fold(lx, begin, lx->at - begin);
     k = lx->after_dot ? NULL : keyword_find(out->str, strlen(out->str));
     out->kind = k == NULL ? TK_ID : k->token;
@@ -203,12 +211,6 @@ static enum status lex_quoted_word(struct lexer *lx, struct token *out, struct e
 static void skip_digits(struct lexer *lx)
 {
     while (is_digit(peek(lx, 0)))
-        lx->at++;
-}
-
-static void skip_ident(struct lexer *lx)
-{
-    while (is_ident(peek(lx, 0)))
         lx->at++;
 }
 

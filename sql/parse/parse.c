@@ -66,22 +66,22 @@ static bool is_interleave(const struct token *t, int last)
 }
 
 /* ROWS FROM (: where the grammar has no use for that, it is a name again. */
-static bool begins_rows_from(const struct token *t, struct lexer ahead)
+static bool begins_rows_from(struct lexer ahead)
 {
     struct token next;
     struct err unsaid; /* it is found again when its turn comes */
 
-    return t->kind == TK_ROWS && lex_next(&ahead, &next, &unsaid) == ST_OK &&
-           next.kind == TK_FROM && lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
+    return lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_FROM &&
+           lex_next(&ahead, &next, &unsaid) == ST_OK && next.kind == TK_LP;
 }
 
 /* A column may be called exclude, too. */
-static bool begins_exclusion(const struct token *t, struct lexer ahead)
+static bool begins_exclusion(struct lexer ahead)
 {
     struct token next;
     struct err unsaid; /* it is found again when its turn comes */
 
-    return t->kind == TK_EXCLUDE && lex_next(&ahead, &next, &unsaid) == ST_OK &&
+    return lex_next(&ahead, &next, &unsaid) == ST_OK &&
            (next.kind == TK_USING || next.kind == TK_LP);
 }
 
@@ -107,13 +107,12 @@ static bool skip_default_tablespace(struct token t, struct lexer *lx)
 }
 
 /* OPERATOR is a keyword only before a parenthesis. */
-static bool is_operator_name(const struct token *t, struct lexer ahead)
+static bool is_operator_name(struct lexer ahead)
 {
     struct token next;
     struct err ignored; /* the next call of the lexer reports it */
 
-    return t->kind == TK_OPERATOR &&
-           (lex_next(&ahead, &next, &ignored) != ST_OK || next.kind != TK_LP);
+    return lex_next(&ahead, &next, &ignored) != ST_OK || next.kind != TK_LP;
 }
 
 /* Returns the token kind of a name that is a keyword only at the start of a statement. */
@@ -195,11 +194,11 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
             t.kind = TK_CURRENT;
         if (is_interleave(&t, before[0]))
             t.kind = TK_INTERLEAVE;
-        if (begins_rows_from(&t, *lx))
+        if (t.kind == TK_ROWS && begins_rows_from(*lx))
             t.kind = TK_ROWS_LA;
-        if (begins_exclusion(&t, *lx))
+        if (t.kind == TK_EXCLUDE && begins_exclusion(*lx))
             t.kind = TK_EXCLUDE_LA;
-        if (is_operator_name(&t, *lx))
+        if (t.kind == TK_OPERATOR && is_operator_name(*lx))
             t.kind = TK_ID;
         if (is_interval_field(&t, before))
             t.kind = TK_INTERVAL_FIELD;
