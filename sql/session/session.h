@@ -224,8 +224,10 @@ enum session_next {
 enum status session_execute(struct session *s, const char *portal, uint64_t max_rows,
                             enum session_next next, const struct sql_sink *sink,
                             bool *out_suspended, struct err *err) MRD_CHECKED;
-/* Sync: commits the implicit transaction if it is still open, and ends its portals. */
-enum status session_sync(struct session *s, struct err *err) MRD_CHECKED;
+/* Sync: commits the implicit transaction if it is still open, and ends its portals. `notices` gets those of
+ * deferred triggers, and may be NULL. It must not let a commit leave. */
+enum status session_sync(struct session *s, const struct sql_sink *notices,
+                         struct err *err) MRD_CHECKED;
 /* A commit that a call left on its way, see sql_sink.leave. */
 bool session_leaves(const struct session *s);
 /* Waits for it. Anything but ST_OK: the call has failed after all, and what it gave the sink since is void. */

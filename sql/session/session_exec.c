@@ -146,7 +146,7 @@ static bool writes_temp(const struct prepared *p)
 static bool is_read_only(const struct session *s)
 {
     return s->mode == TXN_READ_ONLY || s->no_writes || !session_cluster_is_writable(s) ||
-           (s->state == SESSION_IDLE && settings_read_only(s->settings));
+           (s->state == SESSION_IDLE && session_defaults_to_read_only(s));
 }
 
 const char *prepared_write_tag(const struct prepared *p)

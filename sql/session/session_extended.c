@@ -538,10 +538,12 @@ static enum status commit_batch(struct session *s, struct err *err)
     return st;
 }
 
-enum status session_sync(struct session *s, struct err *err)
+enum status session_sync(struct session *s, const struct sql_sink *notices, struct err *err)
 {
     enum status st;
 
+    ASSERT(notices == NULL || (notices->leave == NULL && notices->overlap == NULL));
+    s->sink = notices;
     session_start_clock(s);
     if (s->txn != NULL && s->state == SESSION_IDLE && txn_n_writes(s->txn) > 0)
         st = commit_batch(s, err);
@@ -552,6 +554,7 @@ enum status session_sync(struct session *s, struct err *err)
         session_statement_failed(s, st);
         session_drop_batch(s);
     }
+    s->sink = NULL;
     session_rests(s);
     return st;
 }

@@ -191,6 +191,7 @@ struct batch {
     tstamp read_ts; /* of that snapshot, while a read at a time of its own has closed it; 0 none */
     bool shared;    /* a transaction of several statements has begun */
     bool used;      /* statements that were prepared before it */
+    bool may_write; /* SET TRANSACTION READ WRITE has overridden the default */
     bool kept;      /* something in it stays done: it cannot be run again */
     uint64_t first_made; /* number of the first statement prepared in it */
 };
@@ -461,6 +462,8 @@ bool session_may_begin_again(const struct session *s);
 enum status session_begin_again(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_txn_stmt(struct session *s, const struct txn_stmt *t, const char **out_tag,
                              struct err *err) MRD_CHECKED;
+/* Returns whether default_transaction_read_only holds for a transaction outside a block. */
+bool session_defaults_to_read_only(const struct session *s);
 /* READ ONLY at any time, the others before the first query only (25001). */
 enum status session_set_modes(struct session *s, const struct txn_modes *m,
                               struct err *err) MRD_CHECKED;

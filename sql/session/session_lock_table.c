@@ -124,7 +124,7 @@ static bool sees_later_changes(const struct session *s)
            (s->txn != NULL
                 ? s->mode == TXN_READ_WRITE &&
                       (!s->never_writes || session_isolation(s) <= ISOLATION_READ_COMMITTED)
-                : !settings_read_only(s->settings));
+                : !session_defaults_to_read_only(s));
 }
 
 /* Makes sure that the session has a transaction that can hold locks. */

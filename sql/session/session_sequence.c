@@ -67,7 +67,7 @@ static enum status check_writable(const struct session *s, const struct object *
                                   const char *func, struct err *err)
 {
     bool read_only = s->no_writes || s->as_of != 0 || !session_cluster_is_writable(s) ||
-                     (s->state == SESSION_IDLE ? settings_read_only(s->settings)
+                     (s->state == SESSION_IDLE ? session_defaults_to_read_only(s)
                                                : s->txn != NULL && s->mode == TXN_READ_ONLY);
 
     if (!read_only || catalog_is_temp(seq->id))

@@ -614,7 +614,7 @@ static void end_txn(struct session *s, bool committed)
         row_numbers_clear(s->env.row_numbers);
     session_forget_savepoints(s);
     session_undo_actions(s, 0);
-    s->no_writes = false;
+    s->no_writes = s->batch.may_write = false;
     s->isolation = ISOLATION_UNSET;
     s->batch.read_ts = 0;
 }

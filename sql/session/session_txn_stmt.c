@@ -106,6 +106,11 @@ out:
     return st;
 }
 
+bool session_defaults_to_read_only(const struct session *s)
+{
+    return settings_read_only(s->settings) && !s->batch.may_write;
+}
+
 enum status session_set_modes(struct session *s, const struct txn_modes *m, struct err *err)
 {
     if (s->txn != NULL)
@@ -117,6 +122,7 @@ enum status session_set_modes(struct session *s, const struct txn_modes *m, stru
         return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "AS OF SYSTEM TIME must be specified in BEGIN or in a SELECT");
     s->no_writes |= m->access == ACCESS_READ_ONLY;
+    s->batch.may_write |= m->access == ACCESS_READ_WRITE;
     if (m->isolation != ISOLATION_UNSET)
         s->isolation = m->isolation;
     return ST_OK;
@@ -138,7 +144,7 @@ static enum status do_begin(struct session *s, const struct txn_modes *m, struct
     if (s->batch.stream && s->mode == TXN_READ_ONLY)
         session_rollback_own(s); /* a snapshot, which nothing can be written to */
     s->batch.stream = false;
-    if (modes.access == ACCESS_UNSET && settings_read_only(s->settings))
+    if (modes.access == ACCESS_UNSET && session_defaults_to_read_only(s))
         modes.access = ACCESS_READ_ONLY;
     if (s->txn != NULL) {
         TRY(change_modes(s, &modes, err));

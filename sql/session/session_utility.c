@@ -180,7 +180,7 @@ static const char *live_value(struct session *s, const char *name, char *room, s
     if (strcasecmp(name, "transaction_read_only") == 0 && s->txn != NULL)
         return s->mode == TXN_READ_ONLY || s->no_writes ? "on" : "off";
     if (strcasecmp(name, "transaction_read_only") == 0 && s->state == SESSION_IDLE)
-        return settings_read_only(s->settings) ? "on" : "off";
+        return session_defaults_to_read_only(s) ? "on" : "off";
     if (strcasecmp(name, "transaction_isolation") == 0)
         return isolation_name(session_isolation(s));
     return settings_get(s->settings, name, NULL);

@@ -483,8 +483,9 @@ static enum status fake_execute(struct session *s, const char *portal, uint64_t 
     return st;
 }
 
-static enum status fake_sync(struct session *s, struct err *err)
+static enum status fake_sync(struct session *s, const struct sql_sink *notices, struct err *err)
 {
+    (void)notices;
     if (s->sync_fails) {
         s->sync_fails = false;
         return err_set(err, ST_ABORT, SQLSTATE_SERIALIZATION_FAILURE, "wounded");

@@ -104,7 +104,7 @@ static void portal_in_parts_tells_in_time(void **state)
             look(&w, "an answer");
         }
         if (st == ST_OK)
-            assert_int_equal(session_sync(t.s, &err), ST_OK);
+            assert_int_equal(session_sync(t.s, NULL, &err), ST_OK);
         else
             session_failed(t.s);
     }

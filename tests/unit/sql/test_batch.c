@@ -78,7 +78,7 @@ static void sync_now(struct sqltest *t)
 {
     struct err err;
 
-    assert_int_equal(session_sync(t->s, &err), ST_OK);
+    assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
 }
 
 static void batch_failed_leaves_nothing(void **state)

@@ -102,7 +102,7 @@ static void portal_older_than_the_savepoint_goes_on(void **state)
     expect(t, "ROLLBACK TO a", "ROLLBACK");
     assert_string_equal(execute(t, "breaks", 1), "ERROR 55000");
     expect(t, "ROLLBACK TO a; COMMIT", "ROLLBACK\nCOMMIT");
-    assert_int_equal(session_sync(t->s, &err), ST_OK);
+    assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
     expect_rows(t, "SELECT v FROM kv ORDER BY k", "1\n2\n30");
 }
 

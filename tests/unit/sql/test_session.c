@@ -328,6 +328,20 @@ static void block_may_become_read_only(void **state)
     expect_rows(t, "SELECT count(*) FROM kv", "3");
 }
 
+static void text_may_override_read_only_default(void **state)
+{
+    struct sqltest *t = *state;
+
+    expect(t, "SET default_transaction_read_only = on", "SET");
+    expect(t, "SET TRANSACTION READ WRITE; DELETE FROM kv WHERE k = 1; SHOW transaction_read_only",
+           "SET\nDELETE 1\noff\nSHOW");
+    expect(t, "SET TRANSACTION READ WRITE; BEGIN; DELETE FROM kv WHERE k = 2; COMMIT; TRUNCATE kv",
+           "SET\nBEGIN\nDELETE 1\nCOMMIT\n"
+           "ERROR 25006 cannot execute TRUNCATE TABLE in a read-only transaction");
+    expect(t, "SET TRANSACTION READ WRITE; SELECT 1", "SET\n1\nSELECT 1");
+    expect(t, "DELETE FROM kv", "ERROR 25006 cannot execute DELETE in a read-only transaction");
+}
+
 static void locking_select_alone_reads_and_locks(void **state)
 {
     struct sqltest *t = *state;
@@ -484,7 +498,7 @@ static void extended_portal_gives_rows_in_parts(void **state)
     assert_int_equal(execute(t, "", 2, &suspended, &err), ST_OK);
     assert_false(suspended);
     assert_string_equal(out_of(t), "3\nSELECT 1\n");
-    assert_int_equal(session_sync(t->s, &err), ST_OK);
+    assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
 
     assert_int_equal(session_prepare(t->s, "", "UPDATE kv SET v = 'p' RETURNING k", NULL, 0, &err),
                      ST_OK);
@@ -493,7 +507,7 @@ static void extended_portal_gives_rows_in_parts(void **state)
     assert_true(suspended);
     assert_int_equal(execute(t, "", 0, &suspended, &err), ST_OK);
     assert_string_equal(out_of(t), "3\nUPDATE 1\n");
-    assert_int_equal(session_sync(t->s, &err), ST_OK);
+    assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
 }
 
 static void extended_plan_follows_the_schema(void **state)
@@ -514,7 +528,7 @@ static void extended_plan_follows_the_schema(void **state)
         assert_int_equal(session_bind(t->s, "", "q", params, 1, &err), ST_OK);
         assert_int_equal(execute(t, "", 0, &suspended, &err), ST_OK);
         assert_string_equal(out_of(t), "2|two\nSELECT 1\n");
-        assert_int_equal(session_sync(t->s, &err), ST_OK);
+        assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
         if (i == 0)
             expect(t, "CREATE INDEX kv_v ON kv (v)", "CREATE INDEX");
     }
@@ -582,7 +596,7 @@ static void parse_that_fails_leaves_no_unnamed_statement(void **state)
     assert_int_equal(session_prepare(t->s, "", "SELEC", NULL, 0, &err), ST_REJECT);
     assert_int_equal(session_bind(t->s, "", "", NULL, 0, &err), ST_REJECT);
     assert_string_equal(err.sqlstate, "26000");
-    assert_int_equal(session_sync(t->s, &err), ST_OK);
+    assert_int_equal(session_sync(t->s, NULL, &err), ST_OK);
     expect(t, "BEGIN; SELECT 1/0", "BEGIN\nERROR 22012 division by zero");
     assert_int_equal(session_prepare(t->s, "", "SHOW work_mem", NULL, 0, &err), ST_REJECT);
     assert_string_equal(err.sqlstate, "25P02");
@@ -757,6 +771,7 @@ int main(void)
         CASE(text_is_one_snapshot),
         CASE(text_that_writes_loses_to_others),
         CASE(block_may_become_read_only),
+        CASE(text_may_override_read_only_default),
         CASE(locking_select_alone_reads_and_locks),
         CASE(schema_change_elsewhere_leaves_a_block_alone),
         CASE(schema_change_fails_an_open_block),

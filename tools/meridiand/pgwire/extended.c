@@ -378,11 +378,12 @@ bool extended_close(struct conn *c, struct bytes body)
  * taken back: the client then sees one error, as if the statement itself had failed. */
 void extended_sync(struct conn *c, bool *out_again)
 {
+    const struct sql_sink notices = {.arg = c, .notice = conn_sink(c).notice};
     struct err err;
 
     if (c->skip_to_sync) {
         c->f->opts.backend->failed(c->s);
-    } else if (c->f->opts.backend->sync(c->s, &err) != ST_OK) {
+    } else if (c->f->opts.backend->sync(c->s, &notices, &err) != ST_OK) {
         *out_again = conn_again(c, &err);
         if (*out_again)
             return;

@@ -52,7 +52,7 @@ struct frontend_backend {
     enum status (*execute)(struct session *s, const char *portal, uint64_t max_rows,
                            enum session_next next, const struct sql_sink *sink, bool *out_suspended,
                            struct err *err);
-    enum status (*sync)(struct session *s, struct err *err);
+    enum status (*sync)(struct session *s, const struct sql_sink *notices, struct err *err);
     bool (*leaves)(const struct session *s);
     enum status (*settle)(struct session *s, struct err *err);
     size_t (*n_overlapping)(const struct session *s); /* this and the next two may all be NULL */
