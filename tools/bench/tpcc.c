@@ -46,30 +46,39 @@ static bool check_orders(struct tpcc_orders orders, int64_t n_added)
 }
 
 /* The tables are checked after errors too, since that is when it matters most. */
-static bool run_and_check(const struct tpcc_bench *b, struct mrd_conn *c)
+static bool connect_anew(const struct tpcc_bench *b, struct mrd_conn **io_conn)
+{
+    struct mrd_error err = {0};
+
+    mrd_close(*io_conn);
+    *io_conn = NULL;
+    return mrd_connect(b->where, io_conn, &err) == MRD_OK || bench_failed("%s", err.message);
+}
+
+/* The first connection's node may fail during the run. */
+static bool run_and_check(const struct tpcc_bench *b, struct mrd_conn **io_conn)
 {
     struct tpcc_orders orders;
     int64_t before = 0, after = 0;
     bool has_run;
 
-    if (!tpcc_count_orders(c, &before))
+    if (!tpcc_count_orders(*io_conn, &before))
         return false;
     has_run = tpcc_run(b, &orders);
-    return tpcc_count_orders(c, &after) && check_orders(orders, after - before) &&
-           tpcc_check(b, c) && has_run;
+    return connect_anew(b, io_conn) && tpcc_count_orders(*io_conn, &after) &&
+           check_orders(orders, after - before) && tpcc_check(b, *io_conn) && has_run;
 }
 
 static bool load_and_run(const struct tpcc_bench *b, const struct tpcc_flags *f)
 {
     struct mrd_conn *c = NULL;
-    struct mrd_error err = {0};
     bool ok;
 
-    if (mrd_connect(b->where, &c, &err) != MRD_OK)
-        return bench_failed("%s", err.message);
+    if (!connect_anew(b, &c))
+        return false;
     print_setting(b, f);
     ok = (f->no_load ? tpcc_check_size(b, c) : tpcc_create(c) && tpcc_load(b, c)) &&
-         run_and_check(b, c);
+         run_and_check(b, &c);
     mrd_close(c);
     return ok;
 }
