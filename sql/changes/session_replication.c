@@ -5,6 +5,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/snapshot_name.h"
+#include "sql/session/session_mode.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/lsn.h"
 #include "sql/types/type_ops.h"

@@ -462,11 +462,6 @@ bool session_may_begin_again(const struct session *s);
 enum status session_begin_again(struct session *s, struct err *err) MRD_CHECKED;
 enum status session_txn_stmt(struct session *s, const struct txn_stmt *t, const char **out_tag,
                              struct err *err) MRD_CHECKED;
-/* Returns whether default_transaction_read_only holds for a transaction outside a block. */
-bool session_defaults_to_read_only(const struct session *s);
-/* READ ONLY at any time, the others before the first query only (25001). */
-enum status session_set_modes(struct session *s, const struct txn_modes *m,
-                              struct err *err) MRD_CHECKED;
 /* AS OF SYSTEM TIME's value as a timestamp. What can be read without a journey depends on what the query reads; NULL: not known yet. */
 enum status session_as_of(struct session *s, const struct expr *e, const struct select_stmt *q,
                           tstamp *out, struct err *err) MRD_CHECKED;

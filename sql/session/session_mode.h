@@ -1,5 +1,6 @@
 /*
- * session_mode.h - how sessions and jobs obey the cluster's mode (sql/catalog/cluster_mode.h).
+ * session_mode.h - how sessions and jobs obey the cluster's mode (sql/catalog/cluster_mode.h), and
+ * the modes of a session's transaction.
  *
  * For sql/session only. Thread: the session's.
  */
@@ -20,6 +21,12 @@ static inline bool session_cluster_is_writable(const struct session *s)
 {
     return session_mode(s) == CLUSTER_MODE_READ_WRITE;
 }
+
+/* Returns whether default_transaction_read_only holds for a transaction outside a block. */
+bool session_defaults_to_read_only(const struct session *s);
+/* READ ONLY at any time, the others before the first query only (25001). */
+enum status session_set_modes(struct session *s, const struct txn_modes *m,
+                              struct err *err) MRD_CHECKED;
 
 /* Fails with 25006, naming `what`, unless the cluster is writable. */
 enum status session_check_writable(const struct session *s, const char *what,

@@ -11,6 +11,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/parse/deparse.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
 #include "sql/types/charset.h"
 #include "sql/types/shared_text.h"

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 
 enum { CLAIMED_AGE_MAX_S = 10 };
 
