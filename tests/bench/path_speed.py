@@ -153,8 +153,8 @@ def compare_interleaving(meridiand: Path) -> None:
     split = f"ALTER TABLE namespaces SPLIT AT VALUES (0), ({NAMESPACES // 2})"
     layouts = {"One tablet for everything": family(),
                "A split table with an interleaved index": [*family(), split],
-               "The index in a tablet of its own":
-                   [*family(is_index_inside=False), split, "ALTER INDEX by_dir SPLIT AT VALUES (0)"]}
+               "The index in a tablet of its own": [*family(is_index_inside=False), split,
+                                                    "ALTER INDEX by_dir SPLIT AT VALUES (0)"]}
     with Meridian(meridiand) as one, Meridian(meridiand) as inside, Meridian(meridiand) as apart:
         cpu: dict[Meridian, list[float]] = {one: [], inside: [], apart: []}
         for system, statements in zip(cpu, layouts.values()):

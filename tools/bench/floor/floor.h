@@ -1,6 +1,6 @@
 /*
- * floor.h - a database of three nodes that stores nothing, to measure what sockets, threads, nng and
- * syncs cost by themselves.
+ * floor.h - a database of three nodes that stores nothing, to measure what sockets, threads, nng
+ * and syncs cost by themselves.
  *
  * A read is one call to its key's leader, if that is another node. A write is an entry that two of
  * the three nodes sync. Each message is handled on the thread at which it arrives, and whichever

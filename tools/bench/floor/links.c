@@ -1,4 +1,4 @@
-/* nng streams between the nodes. One send is in flight, and what comes meanwhile shares the next. */
+/* nng streams between the nodes. What comes while a send is in flight shares the next. */
 #include <nng/nng.h>
 #include <pthread.h>
 #include <sched.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Measures Meridian in turns with PostgreSQL, ZooKeeper, etcd and the floor, and prints the tables
-under "Compared with other systems" in docs/benchmarks.md. Each run is reported on standard error."""
+under "Compared with other systems" in docs/benchmarks.md. Each run goes to standard error."""
 import argparse
 import asyncio
 import collections
@@ -138,9 +138,10 @@ def prepare_floor(system: Floor, sizes: Sizes) -> dict[str, Run]:
 
 def prepare_pool(system: Meridian, sizes: Sizes) -> dict[str, Run]:
     hosts = ",".join(f"127.0.0.1:{port}" for port in system.ports[:3])
+    url = f"meridian://postgres@{hosts}/meridian"
 
     def run(operation: str, *flags: str) -> tuple[int, float]:
-        text = bench(system, system.meridiand, "kv", f"--where=meridian://postgres@{hosts}/meridian",
+        text = bench(system, system.meridiand, "kv", f"--where={url}",
                      "--pool", "--tablets=16", "--read-batch=16", "--write-batch=16",
                      "--keys=uniform", f"--rows={sizes.keys}", f"--clients={sizes.pool_clients}",
                      "--warmup=0.2", f"--seconds={sizes.seconds}", f"--op={operation}", *flags)
@@ -268,7 +269,7 @@ def compare_floor(meridiand: Path, sizes: Sizes) -> None:
                                         [system.ports[node] for node in nodes], keys=sizes.keys,
                                         namespaces=sizes.namespaces)
                 cpu[system].append(measure(system, name, run)[1])
-            full, least = map(statistics.median, cpu.values())
+            full, least = (statistics.median(each) for each in cpu.values())
             rows.append([name, f"{full:,.0f} µs", f"{least:,.0f} µs", f"{full / least:.1f}"])
     print_table("Against the floor", rows)
 

@@ -189,7 +189,7 @@ class Meridian(SqlSystem):
         self.sql(f"ALTER CLUSTER PREFER NODE {self.ports.index(self.leader_port()) + 1}")
 
     def lead_in_turns(self, table: str) -> None:
-        """Gives the tablets that begin in the table to the nodes in turn, and all others to node 1."""
+        """Gives the table's tablets to the nodes in turn, and all others to node 1."""
         rows = self.sql("SELECT tablet_id, start_key FROM meridian.tablets").splitlines()
         wanted = []
         for i, (tablet, start) in enumerate(row.split("|") for row in rows):
@@ -200,7 +200,7 @@ class Meridian(SqlSystem):
 
 
 class Floor(SqlSystem):
-    """It answers pgbench, but stores nothing. If it is spread, each node leads a third of the keys."""
+    """It answers pgbench, but stores nothing. Spread, each node leads a third of the keys."""
     name = "Floor"
 
     def __init__(self, program: Path, *, is_spread: bool = False) -> None:
