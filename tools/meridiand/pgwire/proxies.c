@@ -118,7 +118,8 @@ static bool is_orphan(struct proxy *p, int64_t silent_ns)
 {
     return silent_ns > delegation_wait_ns(p->all, p->gateway, 2 * DELEGATION_POKE_MS) &&
            (!delegation_is_connected(p->all, p->gateway) ||
-            silent_ns > delegation_wait_ns(p->all, p->gateway, DELEGATION_SILENCE_MS));
+            silent_ns > delegation_wait_ns(p->all, p->gateway, DELEGATION_SILENCE_MS)) &&
+           !FAULT(p->all->faults, "proxy.late_recall");
 }
 
 /* F22: a proxy does not outlive its gateway's interest, or its node's frontend. */
