@@ -133,6 +133,15 @@ static bool is_wanted(const struct session *s)
            version_allows(txn_cluster_version(s->db->opts.space), FEATURE_DELEGATION);
 }
 
+/* statement_timeout starts again at the proxy, so the statement would overrun it by this time. */
+static bool has_used_timeout(const struct session *s)
+{
+    const int64_t allowed_ns = 100 * (int64_t)NS_PER_MS;
+
+    return s->deadline_mono_ns != 0 &&
+           s->deadline_mono_ns - mono_now() < settings_timeout_ns(s->settings) - allowed_ns;
+}
+
 static enum status end_probe(struct session *s, struct txn_leader at, struct err *err)
 {
     struct delegation *d = s->delegation;
@@ -143,7 +152,7 @@ static enum status end_probe(struct session *s, struct txn_leader at, struct err
         at = txn_locate_tablet(space, TXN_CATALOG_GROUP);
     if (at.node == 0 || (!is_forced(s) && (at.node == txn_node(space) || has_run_long(s))) ||
         s->batch.kept || s->batch.stream || s->txn == NULL || n_unportable != d->n_unportable ||
-        is_tied_to_gateway(s) || !residencies_admit(s, at.node) ||
+        has_used_timeout(s) || is_tied_to_gateway(s) || !residencies_admit(s, at.node) ||
         txn_new_id(space, &d->grant.id, NULL) != ST_OK)
         return ST_OK;
     d->phase = PHASE_FOUND;
