@@ -13,6 +13,7 @@
 #include "txn/admin/version.h"
 
 enum { CURRVALS_MAX = 256 /* they travel with every batch */, PROBE_MAX_MS = 1000 };
+enum { TIMED_PROBE_MAX_MS = 100 /* under a statement_timeout */ };
 
 const enum delegation_mode *delegation_mode_of(const struct session *s)
 {
@@ -136,7 +137,7 @@ static bool is_wanted(const struct session *s)
 /* statement_timeout starts again at the proxy, so the statement would overrun it by this time. */
 static bool has_used_timeout(const struct session *s)
 {
-    const int64_t allowed_ns = 100 * (int64_t)NS_PER_MS;
+    const int64_t allowed_ns = TIMED_PROBE_MAX_MS * (int64_t)NS_PER_MS;
 
     return s->deadline_mono_ns != 0 &&
            s->deadline_mono_ns - mono_now() < settings_timeout_ns(s->settings) - allowed_ns;

@@ -45,7 +45,6 @@ static bool check_orders(struct tpcc_orders orders, int64_t n_added)
     return true;
 }
 
-/* The tables are checked after errors too, since that is when it matters most. */
 static bool connect_anew(const struct tpcc_bench *b, struct mrd_conn **io_conn)
 {
     struct mrd_error err = {0};
@@ -55,7 +54,7 @@ static bool connect_anew(const struct tpcc_bench *b, struct mrd_conn **io_conn)
     return mrd_connect(b->where, io_conn, &err) == MRD_OK || bench_failed("%s", err.message);
 }
 
-/* The first connection's node may fail during the run. */
+/* The tables are checked after errors too, even if the first connection's node has failed. */
 static bool run_and_check(const struct tpcc_bench *b, struct mrd_conn **io_conn)
 {
     struct tpcc_orders orders;
