@@ -25,7 +25,7 @@ enum {
     TIMER_SLACK_NS = 50000,      /* a timer fires up to so much late */
     STALL_MAX_NS = 3 * NS_PER_MS /* of one in STALL_RATIO preemptions */
 };
-enum { STALL_RATIO = 16 };
+enum { STALL_RATIO = 16, SPIN_READINGS = 20000 };
 static const int64_t NEVER = INT64_MAX, BOOT_TIME = 1800000000 * (int64_t)NS_PER_S;
 
 struct fiber {
@@ -36,6 +36,7 @@ struct fiber {
     uint64_t number;
     unsigned group;
     bool ended;
+    int n_readings;   /* of the clock, since it last waited */
     const void *key;  /* the object that it waits for, or NULL */
     int64_t due;      /* when it runs again unless it is woken; 0: it is ready */
     uint8_t locals[]; /* its copy of the program's thread-local variables */
@@ -135,6 +136,7 @@ static bool block(const void *key, int64_t due)
 
     self->key = key;
     self->due = due;
+    self->n_readings = 0;
     next = choose_next();
     sched.hash = (sched.hash ^ next->number ^ (uint64_t)sched.now << 16) * 0x100000001b3U;
     if (next != self) {
@@ -274,8 +276,10 @@ static void maybe_preempt(void)
 {
     if (rng_chance(&sched.rng, sched.preempt)) {
         bool stalls = rng_below(&sched.rng, STALL_RATIO) == 0;
+        int n_readings = sched.running->n_readings;
 
         (void)block(NULL, stalls ? sched.now + rng_between(&sched.rng, 0, STALL_MAX_NS) : 0);
+        sched.running->n_readings = n_readings; /* it did not choose to wait */
     }
 }
 
@@ -388,6 +392,9 @@ int __wrap_clock_gettime(clockid_t id, struct timespec *out)
 {
     int64_t ns = sched.now += rng_between(&sched.rng, 1, READING_MAX_NS);
 
+    /* A thread that polls the clock instead of sleeping would occupy a core of a real node. */
+    if (sched.running != NULL)
+        ASSERT(++sched.running->n_readings < SPIN_READINGS);
     if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)
         ns += BOOT_TIME + sched.skew_ns;
     if (id == CLOCK_THREAD_CPUTIME_ID || id == CLOCK_PROCESS_CPUTIME_ID)

@@ -779,11 +779,10 @@ static int64_t next_look(const struct op *op)
 
     if (op->phase == OP_PARKED)
         at = op->rq.kind == REQUEST_PREPARE ? op->due : INT64_MAX; /* somebody kicks */
-    if (op->phase == OP_PARKED && op->long_at != 0 && op->long_at < at)
-        at = op->long_at;
     if (op->phase == OP_CALLED && !op->reply->here)
         at = now + (int64_t)LEADER_LOOK_MS * NS_PER_MS;
-    if (op->phase == OP_CALLED && op->long_at != 0 && op->long_at < at)
+    /* Once a wait has ended, nothing moves `long_at` forward any more. */
+    if (op->phase != OP_PAUSED && op->waits_since != 0 && op->long_at != 0 && op->long_at < at)
         at = op->long_at;
     if (op->phase == OP_PAUSED && op->due < at)
         at = op->due;
