@@ -16,9 +16,9 @@ uint32_t follow_clients_region(const uint32_t *regions, size_t n)
     }
     for (size_t i = 0; i < n; i++)
         share += regions[i] == candidate;
-    return n >= FOLLOW_REQUESTS_MIN && (3 * share >= 2 * n || MUTATED(leader_follows_any_share))
-               ? candidate
-               : 0;
+    if (n < FOLLOW_REQUESTS_MIN)
+        return 0;
+    return 3 * share >= 2 * n || MUTATED(leader_follows_any_share) ? candidate : FOLLOW_MIXED;
 }
 
 void follow_led_elsewhere(struct follow *f, uint32_t region)
@@ -35,11 +35,14 @@ uint32_t follow_led_here(struct follow *f, uint32_t own, uint32_t clients, int64
 {
     const int64_t later = mono_ns + FOLLOW_STAY_S * (int64_t)NS_PER_S;
     const bool has_come = f->led_in != 0 && f->led_in != own;
+    const bool is_new = has_come || f->is_new_here;
 
-    if ((has_come || f->is_new_here) && clients == own)
+    if (is_new && clients == own)
         f->stays_until = later;
-    if (clients != 0)
+    if (clients == FOLLOW_MIXED ? is_new : clients != 0)
         f->guarded_until = later;
+    if (clients == FOLLOW_MIXED)
+        clients = 0;
     f->is_new_here = has_come;
     f->led_in = own;
     f->n_windows = clients == 0 || clients == own ? 0 : clients == f->wanted ? f->n_windows + 1 : 1;

@@ -17,6 +17,8 @@ enum {
     FOLLOW_STAY_S = 300
 };
 
+static const uint32_t FOLLOW_MIXED = UINT32_MAX; /* there are clients, but in no one region */
+
 struct follow {            /* zeroed memory is fine */
     uint32_t led_in;       /* the leader's region in the last window */
     uint32_t wanted;       /* the other region that had the clients in the last windows */
@@ -26,7 +28,8 @@ struct follow {            /* zeroed memory is fine */
     int64_t guarded_until; /* balancing leaves it in this region */
 };
 
-/* Returns the region that has two thirds of the sampled requests, or 0. */
+/* Returns the region that has two thirds of the sampled requests, FOLLOW_MIXED, or 0 if they are
+ * too few. */
 uint32_t follow_clients_region(const uint32_t *regions, size_t n);
 /* A node in `region` leads the tablet, and it is not this one. */
 void follow_led_elsewhere(struct follow *f, uint32_t region);

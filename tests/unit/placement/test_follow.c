@@ -137,6 +137,21 @@ static void balancing_resumes_when_the_clients_are_gone(void **state)
     assert_false(follow_guards_region(&t.at[EU], t.now));
 }
 
+static void balancing_does_not_pass_a_shared_tablet_on(void **state)
+{
+    struct tablet t = {.leader = EU};
+
+    (void)state;
+    end_window(&t);
+    t.leader = US;
+    for (int i = 0; i <= FOLLOW_STAY_S / WINDOW_S + 1; i++) {
+        serve(&t, EU, 20);
+        serve(&t, US, 20);
+        end_window(&t);
+        assert_int_equal(follow_guards_region(&t.at[US], t.now), i <= FOLLOW_STAY_S / WINDOW_S);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +161,7 @@ int main(void)
         cmocka_unit_test(three_quarters_of_many_requests_suffice),
         cmocka_unit_test(leader_that_has_followed_stays_for_five_minutes),
         cmocka_unit_test(balancing_resumes_when_the_clients_are_gone),
+        cmocka_unit_test(balancing_does_not_pass_a_shared_tablet_on),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
