@@ -77,6 +77,7 @@ static enum status find_statement(struct session *s, const char *name, struct pr
                                   struct err *err)
 {
     *out = prepared_find(s, name);
+    s->batch.unnamed |= name[0] == 0;
     if (*out != NULL)
         return ST_OK;
     if (name[0] == 0)

@@ -191,6 +191,7 @@ struct batch {
     tstamp read_ts; /* of that snapshot, while a read at a time of its own has closed it; 0 none */
     bool shared;    /* a transaction of several statements has begun */
     bool used;      /* statements that were prepared before it */
+    bool unnamed;   /* it has used the unnamed statement */
     bool may_write; /* SET TRANSACTION READ WRITE has overridden the default */
     bool kept;      /* something in it stays done: it cannot be run again */
     uint64_t first_made; /* number of the first statement prepared in it */

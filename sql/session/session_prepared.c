@@ -401,7 +401,8 @@ enum status session_drop_prepared(struct session *s, const char *name, struct er
         *at = p->next;
         *recent_place(s, name) = NULL;
         s->n_sql_prepared -= p->written != NULL;
-        s->batch.kept |= s->batch.used && p->made < s->batch.first_made;
+        s->batch.kept |=
+            (name[0] == 0 ? s->batch.unnamed : s->batch.used) && p->made < s->batch.first_made;
         prepared_unref(p);
         return ST_OK;
     }

@@ -175,6 +175,25 @@ static void batch_that_gave_way_can_run_again(void **state)
     expect_rows(t, "SELECT count(*) FROM kv", "12");
 }
 
+static void batch_may_replace_the_unnamed_statement_unless_it_used_it(void **state)
+{
+    static const char *const first[] = {"s", ""};
+    struct sqltest *t = *state;
+    struct err err;
+
+    assert_int_equal(session_prepare(t->s, "s", "DELETE FROM kv", NULL, 0, &err), ST_OK);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(session_prepare(t->s, "", "DELETE FROM kv", NULL, 0, &err), ST_OK);
+        sync_now(t);
+        assert_int_equal(session_bind(t->s, "", first[i], NULL, 0, &err), ST_OK);
+        assert_string_equal(execute(t, "", 0, SESSION_NEXT_MORE), "DELETE 9\n");
+        memspace_wound(t->space, 1);
+        assert_string_equal(run(t, "INSERT INTO kv VALUES (11, 1)", SESSION_NEXT_SYNC),
+                            "ERROR 40001 transaction was wounded\n");
+        assert_int_equal(session_again(t->s), i == 0);
+    }
+}
+
 /* A sink that lets the last commit end later, and is told. */
 struct leaving {
     struct sqltest *t;
@@ -548,6 +567,7 @@ int main(void)
         CASE(batch_that_only_read_commits_after_a_schema_change),
         CASE(batch_conflict_at_commit_is_the_last_statements_error),
         CASE(batch_that_gave_way_can_run_again),
+        CASE(batch_may_replace_the_unnamed_statement_unless_it_used_it),
         CASE(last_commit_of_a_batch_may_be_left),
         CASE(left_commit_that_gave_way_can_run_again),
         CASE(batch_with_commit_keeps_what_came_before),
