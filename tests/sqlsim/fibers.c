@@ -25,7 +25,7 @@ enum {
     TIMER_SLACK_NS = 50000,      /* a timer fires up to so much late */
     STALL_MAX_NS = 3 * NS_PER_MS /* of one in STALL_RATIO preemptions */
 };
-enum { STALL_RATIO = 16, SPIN_READINGS = 20000 };
+enum { STALL_RATIO = 16, SPIN_READINGS = 200000 };
 static const int64_t NEVER = INT64_MAX, BOOT_TIME = 1800000000 * (int64_t)NS_PER_S;
 
 struct fiber {
