@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "recovery/backup/backup_assign.h"
 #include "recovery/backup/backup_export.h"
+#include "recovery/backup/backup_gaps.h"
 #include "recovery/backup/backup_pieces.h"
 #include "recovery/backup/backup_scope.h"
 #include "recovery/format/database_folder.h"
@@ -475,6 +476,8 @@ enum status backup_run_publish(struct backup_run *run, struct backup_result *out
                                 .schema_sql = scope->catalog.schema_sql};
     enum status st;
 
+    if (m.kind == BACKUP_INCREMENTAL)
+        backup_close_gaps(&m, &run->mem);
     TRY(backups_now(run->b, &m.finished, err));
     run->published = true;
     TRY(backup_manifest_write(run->o.folder, &m, &run->mem, err));

@@ -60,8 +60,8 @@ static void collect_dead(struct backup_scan *s)
     s->n_dead = key_spans_unite(dead.items, dead.n);
 }
 
-/* Whether all keys from `first` to `last` are dead. */
-static bool is_dead(const struct backup_scan *s, struct bytes first, struct bytes last)
+/* Returns the last dead span that starts at or below the key, or NULL. */
+static const struct key_span *dead_from(const struct backup_scan *s, struct bytes first)
 {
     size_t low = 0, high = s->n_dead;
 
@@ -73,7 +73,25 @@ static bool is_dead(const struct backup_scan *s, struct bytes first, struct byte
         else
             high = middle;
     }
-    return low > 0 && key_before_end(last, s->dead[low - 1].end);
+    return low > 0 ? &s->dead[low - 1] : NULL;
+}
+
+/* Whether all keys from `first` to `last` are dead. */
+static bool is_dead(const struct backup_scan *s, struct bytes first, struct bytes last)
+{
+    const struct key_span *dead = dead_from(s, first);
+
+    return dead != NULL && key_before_end(last, dead->end);
+}
+
+/* A file is not opened for dead keys alone, since it may lie in another region's entry. */
+static bool is_wanted(const struct backup_scan *s, const struct reader_piece *piece,
+                      struct key_span span)
+{
+    const struct key_span *dead = dead_from(s, span.start);
+
+    return (dead == NULL || key_end_below(dead->end, span.end)) &&
+           (s->o.region == NULL || strcmp(s->o.region, piece->file->region) == 0);
 }
 
 struct backup_scan *reader_scan_open(struct backup_reader *r, const struct reader_scan_options *o)
@@ -183,7 +201,7 @@ static enum status step(struct backup_scan *s, struct cursor *c, struct err *err
     if (s->reader->deadline_mono_ns != 0 && mono_now() > s->reader->deadline_mono_ns)
         return err_set(err, ST_REJECT, SQLSTATE_QUERY_CANCELED,
                        "canceling statement due to statement timeout");
-    if (s->o.region == NULL || strcmp(s->o.region, piece->file->region) == 0)
+    if (is_wanted(s, piece, span))
         TRY(reader_cache_index(s->reader->cache, piece, &index, err));
     if (index != NULL && find_block(s, c, span, index)) {
         TRY(reader_cache_block(s->reader->cache, piece, c->block, &block, err));
