@@ -13,6 +13,7 @@ struct part {
     uint64_t counted;
     uint64_t shared_most; /* if the tablet has other keys too: the most that it can hold; else 0 */
     bool is_settled;      /* the second pass leaves it alone */
+    const struct txn_tablet *tablet;
 };
 
 struct measurement {
@@ -28,7 +29,7 @@ static struct part estimate_part(struct txn_space *s, const struct txn_tablet *t
                                  struct key_span span)
 {
     struct group *g = store_group(s->o.store, tablet->group);
-    struct part part = {.exact_max = SPAN_SIZE_EXACT_BYTES};
+    struct part part = {.exact_max = SPAN_SIZE_EXACT_BYTES, .tablet = tablet};
     struct span_estimate estimate;
 
     if (!tablet->measured)
@@ -179,13 +180,63 @@ static enum status recount(struct measurement *m, struct size_limit *limit,
 
     for (struct part *p = m->parts.items; p < end; p++) {
         if (is_in_doubt(p))
-            *p = (struct part){0};
+            *p = (struct part){.tablet = p->tablet};
         else
             p->is_settled = true;
     }
     st = count_parts(m, how, err);
     for (const struct part *p = m->parts.items; p < end; p++)
         limit->recounted += p->is_settled ? 0 : p->counted;
+    return st;
+}
+
+/* Only the estimate of a whole tablet includes old versions. */
+static bool omits_old(const struct part *p)
+{
+    return !is_estimated(p) || p->shared_most != 0;
+}
+
+/* The old versions in a tablet are at most what the counted rows leave of its size. */
+static bool may_omit_more(const struct measurement *m, uint64_t limit)
+{
+    const struct txn_tablet *last = NULL;
+    uint64_t stored = 0, counted = 0;
+
+    for (const struct part *p = m->parts.items; p < m->parts.items + m->parts.n; p++) {
+        if (!omits_old(p))
+            continue;
+        if (!p->tablet->measured)
+            return true;
+        stored += p->tablet != last ? p->tablet->bytes : 0;
+        counted += p->counted;
+        last = p->tablet;
+    }
+    return stored > counted && stored - counted > limit;
+}
+
+static enum status report_omitted(struct measurement *m, const struct size_limit *limit,
+                                  struct arena *mem, struct err *err)
+{
+    struct key_span *spans = arena_alloc(mem, m->parts.n * sizeof *spans);
+    bool *is_reported = arena_zalloc(mem, m->parts.n);
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < m->parts.n; i++) {
+        node_id leader = m->parts.items[i].tablet->leader;
+        struct led_spans keys = {leader == m->space->o.node ? 0 : leader, spans, 0};
+
+        if (is_reported[i])
+            continue;
+        for (size_t k = i; k < m->parts.n; k++) {
+            if (m->parts.items[k].tablet->leader != leader)
+                continue;
+            is_reported[k] = true;
+            if (omits_old(&m->parts.items[k]))
+                spans[keys.n++] = m->keys.items[k];
+        }
+        if (keys.n > 0)
+            st = limit->measure_old(limit->arg, keys, err);
+    }
     return st;
 }
 
@@ -212,10 +263,17 @@ enum status txn_span_size(struct txn_space *s, const struct key_span *spans, siz
         TRY(recount(&m, limit, how, err));
     for (size_t i = 0; i < m.parts.n; i++)
         *io_bytes += size_of(&m.parts.items[i]);
+    if (limit != NULL && limit->measure_old != NULL && may_omit_more(&m, limit->old_bytes))
+        st = report_omitted(&m, limit, &mem, err);
 out:
     ARRAY_FINI(&united);
     ARRAY_FINI(&m.keys);
     ARRAY_FINI(&m.parts);
     arena_fini(&mem);
     return st;
+}
+
+struct engine *txn_local_engine(struct txn_space *s)
+{
+    return store_engine(s->o.store);
 }

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "sql/services/activity/activity.h"
+#include "sql/services/quota/old_versions.h"
 #include "sql/services/quota/quotas_int.h"
 #include "sql/services/quota/relation_size.h"
 
@@ -60,7 +61,7 @@ bool quotas_serve(struct quotas *q, struct bytes question, struct buf *out)
     struct rd rd = rd_of(question);
 
     if (rd_u8(&rd) != QUESTION_USE)
-        return false;
+        return old_versions_serve(q->space, question, out);
     buf_put_u8(out, QUESTION_USE);
     pthread_mutex_lock(&q->mu);
     while (rd_left(&rd) >= sizeof(uint32_t)) {
@@ -190,6 +191,29 @@ static void share_statements(struct quotas *q, const struct surveyed *s)
     quotas_unlock_tenant(q, t);
 }
 
+/* Old versions that the sizes leave out count as far as they exceed an allowance, which is the
+ * quota or more. So a tenant can still get below its quota by deleting rows. */
+static enum status measure_with_old(const struct quotas *q, struct size_meter *m,
+                                    const struct catalog *all, uint32_t id, struct err *err)
+{
+    struct size_limit *limit = m->limit;
+    struct old_versions old = {.space = q->space, .peers = q->peers, .how = m->how};
+    enum status st;
+
+    if (limit->bytes == UINT64_MAX)
+        return size_against_quota(m, all, id, err);
+    limit->old_bytes = limit->bytes > SPAN_SIZE_EXACT_BYTES ? limit->bytes : SPAN_SIZE_EXACT_BYTES;
+    limit->measure_old = old_versions_measure;
+    limit->arg = &old;
+    old.enough = limit->old_bytes + limit->bytes;
+    st = size_against_quota(m, all, id, err);
+    limit->arg = NULL;
+    limit->recounted += old.size.bytes_read;
+    if (old.size.bytes > limit->old_bytes)
+        m->bytes += old.size.bytes - limit->old_bytes;
+    return st;
+}
+
 static enum status measure(struct quotas *q, uint32_t id, const struct txn_patience *how,
                            int64_t *out_bytes, struct err *err)
 {
@@ -206,7 +230,7 @@ static enum status measure(struct quotas *q, uint32_t id, const struct txn_patie
             limit.bytes = (uint64_t)t->limits[QUOTA_STORAGE];
         quotas_unlock_tenant(q, t);
     }
-    st = all == NULL ? ST_OK : size_against_quota(&m, all, id, err);
+    st = all == NULL ? ST_OK : measure_with_old(q, &m, all, id, err);
     end = mono_now();
     /* Waiting for distant nodes costs little, so it counts only once. */
     pause_ns = (thread_cpu_ns() - start_cpu) * MEASURE_ONE_IN + (end - start) +

@@ -1417,6 +1417,11 @@ enum status txn_span_size(struct txn_space *s, const struct key_span *spans, siz
     return st;
 }
 
+struct engine *txn_local_engine(struct txn_space *s)
+{
+    return NULL; /* txn_span_size() asks for no old versions here */
+}
+
 void txn_in_background(struct txn *t) {}
 
 enum status txn_await_gateways(struct txn *t, struct err *err)
