@@ -45,6 +45,32 @@ static void share_membership_lock(const struct change *c, const struct table *t)
     (void)catalog_object(c->catalog, CATALOG_PUBLICATIONS, membership_lock(c, database));
 }
 
+static bool is_staged(const struct change *c, const struct table *t)
+{
+    return is_staging_name(catalog_schema_name(c->catalog, t->schema));
+}
+
+/* Returns whether the transaction takes the table out of a restore's staging area. Then no lock
+ * orders it with changes of publications, and the later of two commits is checked instead (LR1). */
+static bool is_being_restored(const struct change *c, const struct table *t)
+{
+    struct catalog *committed = catalog_cache_find(c->env->cache, c->catalog->version);
+    const struct table *was = committed != NULL ? catalog_table_by_id(committed, t->id) : NULL;
+    bool was_staged = was != NULL && is_staging_name(was->schema_name);
+
+    catalog_unref(committed);
+    return was_staged && !needs_common_lock(c);
+}
+
+/* No publication includes a table that is staged from its start. */
+static bool needs_membership_lock(const struct change *c, const struct table *was,
+                                  const struct table *t)
+{
+    if (is_staged(c, t) && (was == NULL || was->schema == t->schema))
+        return false;
+    return !is_being_restored(c, t);
+}
+
 static bool is_published(const struct change *c, const struct table *t)
 {
     const struct object table = object_of_table(t);
@@ -83,7 +109,8 @@ void ddl_follow_publications(struct change *c, const struct table *was, struct t
         (was != NULL && was->schema == t->schema && was->changes == t->changes &&
          was->unlogged == t->unlogged))
         return;
-    share_membership_lock(c, t);
+    if (needs_membership_lock(c, was, t))
+        share_membership_lock(c, t);
     if (was != NULL && was->changes && !t->changes && is_published(c, t))
         ddl_notice(c->env, SQLSTATE_OK, "NOTICE",
                    "changes of table \"%s\" stay on while it is published", t->name);
@@ -105,7 +132,7 @@ static enum status check_tree(const struct change *c, const struct object *publi
     enum status st = ST_OK;
 
     /* A restore moves the partitions after their table, and each is checked then. */
-    if (is_staging_name(catalog_schema_name(c->catalog, t->schema)))
+    if (is_staged(c, t))
         return ST_OK;
     /* A dump or a restore adds the members one by one, so the partition may be yet to come. */
     if (is_missed && !p->via_root && !ddl_checks_bodies(c)) {
@@ -184,12 +211,17 @@ enum status ddl_check_publication(const struct change *c, const struct object *w
 
 enum status ddl_follow_members(struct change *c, struct err *err)
 {
+    bool is_restore = false;
     enum status st = ST_OK;
 
     for (size_t i = 0; i < c->catalog->n_tables; i++) {
         const struct table *t = ddl_latest(c, c->catalog->tables[i]);
         struct table *copy;
 
+        /* Looking its schema up would share that, and the restore could not drop it. */
+        if (is_staging_name(t->schema_name))
+            continue;
+        is_restore = is_restore || is_being_restored(c, t);
         if (t->partitioning != NULL && t->partition_of == 0)
             TRY(ddl_check_published_tree(c, t, err));
         if (t->changes && !t->changes_implied && is_published(c, t) &&
@@ -202,6 +234,8 @@ enum status ddl_follow_members(struct change *c, struct err *err)
         copy->changes = copy->changes_implied = !t->changes;
         TRY(put_table(c, copy, err));
     }
+    if (is_restore) /* it adds only its own tables and schemas, which no other transaction sees */
+        goto out;
     if (needs_common_lock(c))
         TRY(ddl_claim_name(c, CATALOG_PUBLICATIONS, MEMBERSHIP_LOCK, err));
     st = ddl_claim_name(c, CATALOG_PUBLICATIONS, membership_lock(c, c->env->database), err);
@@ -330,14 +364,9 @@ static enum status require_feature(const struct change *c, struct err *err)
     return cluster_require(c->env->space, FEATURE_LOGICAL_REPLICATION, &how, err);
 }
 
-/* A restore makes its copies unlogged one by one. */
-static bool is_staged(const struct change *c, const struct table *t)
-{
-    return is_staging_name(catalog_schema_name(c->catalog, t->schema));
-}
-
 /* Warns if the child keeps its parent from being unlogged. PostgreSQL refuses such statements, but
- * release 0.2.0 accepts them, and treats all tables as logged. */
+ * release 0.2.0 accepts them, and treats all tables as logged. A restore makes its copies unlogged
+ * one by one. */
 static bool needs_logging(const struct change *c, const struct table *parent,
                           const struct table *child)
 {
