@@ -503,14 +503,14 @@ static enum status bind_like(struct binder *b, struct block *k, const struct exp
             return err_position(err, e->pos);
         }
     }
-    if (n == 3 && e->like.like != LIKE_SIMILAR && !bytes && args[0]->type != TYPE_CITEXT)
+    if (n == 3 && e->like.like != LIKE_SIMILAR && !bytes)
         TRY(apply_escape(b, args, &n, e->pos, err));
     if (e->like.like == LIKE_SIMILAR)
         TRY(bind_similar(b, args, n, e->pos, out, err));
     else if (bytes)
         TRY(n == 3 ? bind_func_call(b, &func_bytes_like_escaped, args, n, e->pos, out, err)
                    : bind_operator(b, NULL, "~~", args[0], args[1], e->pos, out, err));
-    else if ((left_type == TYPE_CITEXT && n == 2) || args[0]->type == TYPE_BPCHAR)
+    else if ((left_type == TYPE_CITEXT && e->like.escape == NULL) || args[0]->type == TYPE_BPCHAR)
         TRY(bind_operator(b, NULL, e->like.like == LIKE_ILIKE ? "~~*" : "~~", args[0], args[1],
                           e->pos, out, err));
     else

@@ -3,9 +3,11 @@
 #include "sql/expr/routine_call.h"
 
 #include "sql/expr/expr_match.h"
+#include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/array.h"
+#include "sql/types/cast.h"
 #include "sql/types/type_ops.h"
 
 static bool each_item(struct bx **items, size_t n, bool (*fn)(void *arg, struct bx **child),
@@ -246,6 +248,36 @@ static bool same_comparison(const struct bx *in, const struct bx *call, enum sam
            same_tree(in->in.items[0], call->func.args[1], how);
 }
 
+static bool is_builtin_call(const struct bx *e, const char *name, size_t n_args)
+{
+    return e->kind == BX_FUNC && e->func.n == n_args && e->func.func->id == 0 &&
+           strcmp(e->func.func->name, name) == 0;
+}
+
+/* Compares the operands of two operators that match patterns. a LIKE b ESCAPE c has three, and is
+ * printed as a ~~ like_escape(b, c). */
+static bool same_match(const struct bx *written, const struct bx *printed, enum sameness how)
+{
+    const struct bx *pattern = printed->func.args[1];
+
+    if (written->func.n == 2)
+        return is_operator_like(written, printed->func.func) &&
+               same_tree(written->func.args[0], printed->func.args[0], how) &&
+               same_tree(written->func.args[1], pattern, how);
+    return written->func.n == 3 && is_builtin_call(pattern, "like_escape", 2) &&
+           written->func.func->collation == printed->func.func->collation &&
+           same_tree(written->func.args[0], printed->func.args[0], how) &&
+           same_tree(written->func.args[1], pattern->func.args[0], how) &&
+           same_tree(written->func.args[2], pattern->func.args[1], how);
+}
+
+static bool same_escaped_like(const struct bx *written, const struct bx *printed, enum sameness how)
+{
+    return (is_builtin_call(written, "~~", 3) || is_builtin_call(written, "~~*", 3)) &&
+           is_builtin_call(printed, written->func.func->name, 2) &&
+           same_match(written, printed, how);
+}
+
 /* NOT LIKE is printed as !~~, and IS NOT DISTINCT FROM as NOT (... IS DISTINCT FROM ...). */
 static bool is_negation(const struct bx *e, const struct bx *of, enum sameness how)
 {
@@ -255,11 +287,48 @@ static bool is_negation(const struct bx *e, const struct bx *of, enum sameness h
         opposite.distinct.negated = !e->distinct.negated;
         return same_tree(&opposite, of, how);
     }
-    return e->kind == BX_FUNC && of->kind == BX_FUNC && is_operator_like(of, e->func.func) &&
+    return e->kind == BX_FUNC && of->kind == BX_FUNC && e->func.n == 2 && e->func.func->id == 0 &&
            strncmp(e->func.func->name, "!~", 2) == 0 &&
-           strcmp(e->func.func->name + 1, of->func.func->name) == 0 &&
-           same_tree(e->func.args[0], of->func.args[0], how) &&
-           same_tree(e->func.args[1], of->func.args[1], how);
+           is_builtin_call(of, e->func.func->name + 1, of->func.n) && same_match(of, e, how);
+}
+
+/* Is `converted` what the binder has made of an implicit cast of the constant? */
+static bool is_converted_constant(const struct bx *e, const struct bx *converted)
+{
+    const struct cast *cast = cast_find(e->type, converted->type, CAST_IMPLICIT);
+    struct arena mem;
+    struct datum v;
+    bool same;
+
+    if (e->kind != BX_CONST || converted->kind != BX_CONST || cast == NULL || !cast->immutable)
+        return false;
+    arena_init(&mem, 0);
+    same = cast_run(cast, &(struct func_env){0}, &e->konst, &mem, &v, NULL) == ST_OK &&
+           same_const(&v, &converted->konst);
+    arena_fini(&mem);
+    return same;
+}
+
+/* An implicit cast of ARRAY[a, b] is printed as ARRAY[a, b]::type[], which casts each item. */
+static bool same_items_cast(const struct bx *cast, const struct bx *printed, enum sameness how)
+{
+    const struct bx *array = cast->cast.arg;
+    bool same = array->kind == BX_FUNC && array->func.func == &func_array_of &&
+                printed->func.func == &func_array_of && printed->type == cast->type &&
+                printed->func.n == array->func.n;
+
+    for (size_t i = 0; same && i < array->func.n; i++) {
+        const struct bx *item = array->func.args[i], *converted = printed->func.args[i];
+
+        same = converted->kind == BX_CAST ? same_tree(item, converted->cast.arg, how)
+                                          : is_converted_constant(item, converted);
+    }
+    return same;
+}
+
+static bool is_null_constant(const struct bx *e)
+{
+    return e->kind == BX_CONST && e->konst.null;
 }
 
 /* A cast to a domain is printed with the modifier of its base type, which it then applies again. */
@@ -280,6 +349,12 @@ static bool is_printed_as(const struct bx *written, const struct bx *printed, en
         return same_list(written, printed, how);
     if (written->kind == BX_IN && printed->kind == BX_FUNC)
         return same_comparison(written, printed, how);
+    if (written->kind == BX_IN && printed->type == TYPE_BOOL && is_null_constant(printed))
+        return written->in.n == 1 && is_null_constant(written->in.items[0]); /* x = NULL, folded */
+    if (written->kind == BX_CAST && printed->kind == BX_FUNC)
+        return same_items_cast(written, printed, how);
+    if (written->kind == BX_FUNC && printed->kind == BX_FUNC)
+        return same_escaped_like(written, printed, how);
     return written->kind == BX_NOT && is_negation(printed, written->unary, how);
 }
 
@@ -291,7 +366,7 @@ static bool same_tree(const struct bx *a, const struct bx *b, enum sameness how)
     b = without_repetition(b);
     if (a == b)
         return true;
-    if (a->kind != b->kind)
+    if (a->kind != b->kind || (a->kind == BX_FUNC && a->func.n != b->func.n))
         return is_printed_as(a, b, how) || is_printed_as(b, a, how);
     if (a->type != b->type || !same_node(a, b, how))
         return false;
