@@ -1,6 +1,5 @@
 /* The indexes and constraints that a partition has because its parent has them. */
 #include "base/text.h"
-#include "sql/bind/routine.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
@@ -62,8 +61,8 @@ static bool is_same_kind(const struct table *t, const struct index *ix, const st
            (ix == table_primary_key(t)) == (wanted == table_primary_key(parent));
 }
 
-/* A constraint is not taken unasked, since it would be dropped with the parent's index. But in a
- * restore, a partition that has nothing else had that one attached. */
+/* As in PostgreSQL, a key of the partition serves a unique index of its parent. An index of the
+ * same kind is preferred, since dropping the parent's index takes the adopted one along. */
 static struct index *index_to_adopt(struct building *b, const struct table *parent,
                                     const struct index *wanted)
 {
@@ -78,7 +77,7 @@ static struct index *index_to_adopt(struct building *b, const struct table *pare
         if (other_kind == NULL)
             other_kind = ix;
     }
-    return routine_bodies_are_checked(b->c->env->env) ? NULL : other_kind;
+    return other_kind;
 }
 
 static enum status inherit_index(struct building *b, const struct table *parent,
