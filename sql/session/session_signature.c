@@ -116,7 +116,7 @@ static enum status take_args(const struct session *s, struct bytes text, struct 
         else if (session_type_named(s, a->name, mem, &oid, why) == ST_OK)
             a->oid = (uint32_t)oid;
         a->name = unquoted(a->name);
-        if (out->n == FUNC_ARGS_MAX && end < text.len)
+        if (out->n == FUNC_USER_ARGS_MAX && end < text.len)
             return err_set(err, ST_REJECT, SQLSTATE_TOO_MANY_ARGUMENTS, "too many arguments");
     }
     return ST_OK;

@@ -131,7 +131,7 @@ struct pg_signature {
     struct pg_arg {
         uint32_t oid; /* 0: no type that values have, as "any" */
         struct bytes name;
-    } args[FUNC_ARGS_MAX];
+    } args[FUNC_USER_ARGS_MAX];
 };
 uint32_t pg_signature_oid(const struct pg_signature *s); /* 0: there is none */
 /* "lower(text)", "-(NONE,integer)"; NULL: there is no such thing. */
