@@ -132,7 +132,8 @@ static void show_name(const struct catalog *c, const struct search_path *path,
         u->as_oid ? *name : (struct expr){.kind = EXPR_CAST, .depth = 2, .cast = {name, regclass}};
 }
 
-/* Objects that literals name by their numbers get the names of today. */
+/* Objects that literals name by their numbers get the names of today. The numbers would mean other
+ * objects after a restore, so a literal that cannot be printed becomes one that no type accepts. */
 static void show_literals(const struct catalog *c, const struct bind_uses *uses,
                           const struct func_env *env, struct arena *mem)
 {
@@ -142,8 +143,10 @@ static void show_literals(const struct catalog *c, const struct bind_uses *uses,
     for (const struct bind_literal *l = uses->literals; l != NULL; l = l->next) {
         if (bind_literal_names(l->type) &&
             datum_input(l->type, bytes_str(l->text), index_names_env(how, l->type, mem), mem, &v,
-                        NULL) == ST_OK)
-            (void)constant_text(&v, env, mem, &own(l->at)->konst.value.s); /* or the numbers stay */
+                        NULL) == ST_OK &&
+            !constant_text(&v, env, mem, &own(l->at)->konst.value.s))
+            own(l->at)->konst.value.s =
+                bytes_str("the object names in this constant are too long to be printed");
     }
 }
 
@@ -668,8 +671,9 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     return stmt.select;
 }
 
-const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
-                             const struct view_def *v)
+/* Returns NULL if the query cannot be bound. */
+static const char *show_select(const struct bind_options *with, const struct search_path *path,
+                               const struct view_def *v)
 {
     struct arena *mem = with->mem;
     struct bound bound;
@@ -678,20 +682,56 @@ const char *kept_select_show(const struct bind_options *with, const struct searc
     bool named;
 
     if (s == NULL)
-        return v->sql;
+        return NULL;
     named = name_targets(s, bound.query, v, mem);
     sql = names_show_types(with->catalog, path, deparse_select(s, mem), mem);
     return named ? sql : with_names(bound.query, v, sql, mem);
 }
 
-const char *kept_target_show(const struct bind_options *with, const struct search_path *path,
-                             const struct view_def *v)
+static const char *show_target(const struct bind_options *with, const struct search_path *path,
+                               const struct view_def *v)
 {
     struct bound bound;
     const struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound);
 
     if (s == NULL)
-        return v->sql + strlen("SELECT ");
+        return NULL;
     return names_show_types(with->catalog, path, deparse_expr(s->targets.items[0].expr, with->mem),
                             with->mem);
+}
+
+/* The stored text has the numbers of objects, which mean others after a restore. So it must not be
+ * shown just because the reader has little memory left: the query has been bound within a budget. */
+static const char *show_beyond_budget(const struct bind_options *with,
+                                      const struct search_path *path, const struct view_def *v,
+                                      typeof(show_select) *show)
+{
+    const char *text = show(with, path, v);
+    struct bind_options own = *with;
+    struct arena mem;
+
+    if (text != NULL || with->mem->budget == 0)
+        return text;
+    arena_init(&mem, 0);
+    own.mem = &mem;
+    text = show(&own, path, v);
+    text = text != NULL ? arena_strdup(with->mem, text) : NULL;
+    arena_fini(&mem);
+    return text;
+}
+
+const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v)
+{
+    const char *text = show_beyond_budget(with, path, v, show_select);
+
+    return text != NULL ? text : v->sql;
+}
+
+const char *kept_target_show(const struct bind_options *with, const struct search_path *path,
+                             const struct view_def *v)
+{
+    const char *text = show_beyond_budget(with, path, v, show_target);
+
+    return text != NULL ? text : v->sql + strlen("SELECT ");
 }

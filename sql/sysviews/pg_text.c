@@ -96,29 +96,28 @@ static const char *keep_only(const char *text, struct arena *mem, const struct a
 }
 
 /* The stored text has the numbers of the objects that its literals name, which mean others after a
- * restore. They stay only if the names would make the statement too large to be loaded. */
+ * restore. So the names replace them even if that makes the statement too large to be loaded, and
+ * however little memory the reader has left: the definition has been bound within a budget. */
 static const char *with_object_names(const struct pg_text_source *from, const struct table *t,
                                      const char *sql, enum sql_type want)
 {
-    enum { LOADABLE_BYTES = 32 * 1024 * 1024 };
-    const struct arena_mark mark = arena_mark(from->mem);
+    struct arena mem;
     struct bind_uses uses = {0};
-    const struct bind_options opts = {.catalog = from->catalog,
-                                      .env = from->env,
-                                      .mem = from->mem,
-                                      .uses = &uses,
-                                      .as_written = true};
+    const struct bind_options opts = {
+        .catalog = from->catalog, .env = from->env, .mem = &mem, .uses = &uses, .as_written = true};
     const char *text = sql;
     struct expr *e;
     struct bx *bound;
 
-    if (sql_parse_kept_expr(sql, from->mem, &e, NULL) == ST_OK &&
+    arena_init(&mem, 0);
+    if (sql_parse_kept_expr(sql, &mem, &e, NULL) == ST_OK &&
         bind_over_row(&opts, t, e, want, -1, &bound, NULL) == ST_OK &&
         (uses.n > 0 || uses.literals != NULL)) {
-        kept_show_names(from->catalog, from->env, &uses, from->mem);
-        text = deparse_expr(e, from->mem);
+        kept_show_names(from->catalog, from->env, &uses, &mem);
+        text = arena_strdup(from->mem, deparse_expr(e, &mem));
     }
-    return keep_only(strlen(text) <= LOADABLE_BYTES ? text : sql, from->mem, &mark);
+    arena_fini(&mem);
+    return text;
 }
 
 /* A kept text that cannot be read is shown as it is kept. If its function went with a column under
