@@ -19,6 +19,7 @@
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
+#include "sql/sysviews/pg_loading.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
@@ -46,6 +47,15 @@ static struct bytes not_null(const char *text)
     return text == NULL ? (struct bytes){0} : bytes_str(text);
 }
 
+/* `text` defines constraint `at` of the table or domain. */
+static struct bytes with_validity(const struct pg_text_source *source, const struct object *o,
+                                  size_t at, const char *text)
+{
+    return bytes_str(pg_dump_cannot_check(source->catalog, source->env, o, at)
+                         ? arena_printf(source->mem, "%s NOT VALID", text)
+                         : text);
+}
+
 static struct bytes tell_constraint(const struct session *s, const struct func_question *q,
                                     const struct pg_text_source *source)
 {
@@ -57,13 +67,14 @@ static struct bytes tell_constraint(const struct session *s, const struct func_q
     t = pg_part_table(s->catalog, q->oid);
     for (size_t i = 0; t != NULL && i < t->n_constraints; i++)
         if (pg_part_oid(s->catalog, t, t->constraints[i].id) == q->oid)
-            return bytes_str(pg_constraint_text(source, t, &t->constraints[i]));
+            return with_validity(source, catalog_object_by_id(s->catalog, t->id), i,
+                                 pg_constraint_text(source, t, &t->constraints[i]));
     for (size_t i = 0; i < s->catalog->n_objects; i++) {
         const struct object *o = &s->catalog->objects[i];
 
         for (size_t k = 0; o->domain != NULL && k < o->domain->n_checks; k++)
             if (pg_domain_check_oid(s->catalog, o, k) == q->oid)
-                return bytes_str(pg_domain_check_text(source, o->domain, k));
+                return with_validity(source, o, k, pg_domain_check_text(source, o->domain, k));
     }
     return (struct bytes){0};
 }

@@ -10,6 +10,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_loading.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
 
@@ -78,7 +79,7 @@ static bool has_early_index(const struct catalog *c, const struct func_env *env,
         if (pg_needs_index_early(c, env, l->from, l->ref))
             return true;
     }
-    return false;
+    return dump_includes_placement(env) && pg_dump_cannot_backfill(c, env, t);
 }
 
 bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t)

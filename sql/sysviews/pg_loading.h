@@ -1,0 +1,25 @@
+/*
+ * pg_loading.h - the checks and indexes that would stop the load of a stock pg_dump.
+ *
+ * A dump creates checks before the rows and indexes after them. Where that cannot work, the catalog
+ * views show a dump another form. Pure functions; no code of a user's runs.
+ */
+#ifndef MRD_SQL_SYSVIEWS_PG_LOADING_H
+#define MRD_SQL_SYSVIEWS_PG_LOADING_H
+
+#include "sql/catalog/catalog.h"
+#include "sql/types/env.h"
+
+/* Returns whether the session is a dump, and constraint `at` of the table or domain is a valid check
+ * that exceeds the limits of a statement, as after the views that it reads were replaced. No row
+ * could pass it, so the dump sees it as NOT VALID, and adds it after the rows. */
+bool pg_dump_cannot_check(const struct catalog *c, const struct func_env *env,
+                          const struct object *o, size_t at);
+
+/* Returns whether the session is a dump, and an index of the table runs statements that may change
+ * a sequence. A writer can run those and an index build cannot, so the index must precede the rows.
+ * It goes by the words of the functions' bodies. */
+bool pg_dump_cannot_backfill(const struct catalog *c, const struct func_env *env,
+                             const struct table *t);
+
+#endif
