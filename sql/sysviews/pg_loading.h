@@ -10,9 +10,9 @@
 #include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
 
-/* Returns whether the session is a dump, and constraint `at` of the table or domain is a valid check
- * that exceeds the limits of a statement, as after the views that it reads were replaced. No row
- * could pass it, so the dump sees it as NOT VALID, and adds it after the rows. */
+/* Returns whether the session is a dump, and constraint `at` of the table or domain is a valid
+ * check that exceeds the limits of a statement, as after the views that it reads were replaced. No
+ * row could pass it, so the dump sees it as NOT VALID, and adds it after the rows. */
 bool pg_dump_cannot_check(const struct catalog *c, const struct func_env *env,
                           const struct object *o, size_t at);
 
