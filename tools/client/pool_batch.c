@@ -17,6 +17,9 @@
 #include "pool_int.h"
 
 enum { BATCH_WAIT_NS = 2 * 1000 * 1000 }; /* for the batch before, which may be blocked */
+/* A write spends most of its time waiting for replication, which later ones can share. So writes
+ * queue only behind several batches. */
+enum { READ_BATCHES_AT_ONCE = 1, WRITE_BATCHES_AT_ONCE = 3 };
 
 /* One execution. It lives on its caller's stack. */
 struct pool_call {
@@ -172,6 +175,7 @@ static void run_in_batch(struct pool_batches *b, int64_t n_max, uint32_t leader,
                          struct pool_call *call)
 {
     struct mrd_pool *pool = call->stmt->pool;
+    const int64_t at_once = call->stmt->is_read ? READ_BATCHES_AT_ONCE : WRITE_BATCHES_AT_ONCE;
     struct pool_call *started = NULL;
     bool is_first;
 
@@ -182,7 +186,7 @@ static void run_in_batch(struct pool_batches *b, int64_t n_max, uint32_t leader,
     call->is_waiting = true;
     *(is_first ? &b->first : &b->last->next) = call;
     b->last = call;
-    if (++b->n_waiting >= n_max || b->n_running == 0)
+    if (++b->n_waiting >= n_max || b->n_running < at_once)
         started = start_batch_locked(b);
     pthread_mutex_unlock(&pool->mu);
     wake_batch(started);

@@ -43,7 +43,6 @@ class Sizes:
     rounds: int = 9
     seconds: int = 2
     clients: int = 32
-    pool_clients: int = 32
     keys: int = 100_000
     namespaces: int = 1000
     tpcb_scale: int = 10
@@ -54,7 +53,7 @@ class Sizes:
     tpcc_seconds: int = 4
 
 
-QUICK = Sizes(rounds=1, seconds=1, clients=4, pool_clients=4, keys=500, namespaces=10, tpcb_scale=1,
+QUICK = Sizes(rounds=1, seconds=1, clients=4, keys=500, namespaces=10, tpcb_scale=1,
               sysbench_rows=500, large_rows=(2000, 4000), large_seconds=1, tpcc_shrink=100,
               tpcc_seconds=1)
 
@@ -143,7 +142,7 @@ def prepare_pool(system: Meridian, sizes: Sizes) -> dict[str, Run]:
     def run(operation: str, *flags: str) -> tuple[int, float]:
         text = bench(system, system.meridiand, "kv", f"--where={url}",
                      "--pool", "--tablets=16", "--read-batch=16", "--write-batch=16",
-                     "--keys=uniform", f"--rows={sizes.keys}", f"--clients={sizes.pool_clients}",
+                     "--keys=uniform", f"--rows={sizes.keys}", f"--clients={sizes.clients}",
                      "--warmup=0.2", f"--seconds={sizes.seconds}", f"--op={operation}", *flags)
         rate = number_after(rf"\n{operation} +uniform +\d+", text)
         return int(rate * (sizes.seconds + 0.2)), rate
