@@ -327,18 +327,23 @@ static uint64_t lock_row(struct txn *t, const char *key, enum txn_lock lock, con
     return t->seen.n_versions - before;
 }
 
-/* Any command that the tablet applies meanwhile causes a second read, so it takes several tries. */
+/* Any command that the tablet applies meanwhile causes a second read, so it may take several
+ * tries. So does a wait for the lock of an earlier try, which is released in the background, and
+ * therefore each has its own key. */
 static void lock_reads_an_unchanged_row_once(void **state)
 {
     (void)state;
-    put_surely(world_space(&w, 0), "once", "1");
     for (size_t i = 0; i < 2 * WORLD_NODES; i++) {
         uint64_t n_read = 0;
 
         for (int tries = 0; tries < 100 && n_read != 1; tries++) {
-            struct txn *t = begin_at(i / 2, TXN_READ_COMMITTED);
+            char key[32];
+            struct txn *t;
 
-            n_read = lock_row(t, "once", i % 2 ? TXN_LOCK_ROW_AND_KEY : TXN_LOCK_EXCLUSIVE, "1");
+            (void)snprintf(key, sizeof key, "once %zu %d", i, tries);
+            put_surely(world_space(&w, 0), key, "1");
+            t = begin_at(i / 2, TXN_READ_COMMITTED);
+            n_read = lock_row(t, key, i % 2 ? TXN_LOCK_ROW_AND_KEY : TXN_LOCK_EXCLUSIVE, "1");
             txn_free(t);
         }
         assert_int_equal(n_read, 1);
