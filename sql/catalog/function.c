@@ -182,12 +182,18 @@ const char *function_types_text(const struct catalog *c, const struct search_pat
                                 const struct function_def *f, const char *between,
                                 struct arena *mem)
 {
+    const char **types = arena_alloc(mem, (f->n_args + 1) * sizeof *types);
     const struct function_arg *a;
-    const char *text = "";
+    size_t n = 0, len = 0;
+    char *text, *end;
 
-    for (size_t i = 0; (a = function_input(f, i)) != NULL; i++)
-        text = arena_printf(mem, "%s%s%s", text, i > 0 ? between : "",
-                            function_type_text(c, path, &a->type, mem));
+    for (; (a = function_input(f, n)) != NULL; n++) {
+        types[n] = function_type_text(c, path, &a->type, mem);
+        len += strlen(between) + strlen(types[n]);
+    }
+    text = end = arena_zalloc(mem, len + 1);
+    for (size_t i = 0; i < n; i++)
+        end = stpcpy(stpcpy(end, i > 0 ? between : ""), types[i]);
     return text;
 }
 
