@@ -131,6 +131,14 @@ if(NOT MRD_SANITIZE)
       ENVIRONMENT "${MRD_FAR_ENV};BIN=${CMAKE_BINARY_DIR}/tools")
   endforeach()
 endif()
+# The comparison with PostgreSQL once more, with all that can be delegated sent to another node.
+if(NOT MRD_SANITIZE)
+  add_test(NAME tcl.lockstep.delegated COMMAND ${TCLSH} ${CMAKE_CURRENT_SOURCE_DIR}/harness/run.tcl
+    ${tcl_file_lockstep})
+  set(delegated "DELEGATION=forced;SPARE_GATEWAY=1;BIN=${CMAKE_BINARY_DIR}/tools")
+  set_tests_properties(tcl.lockstep.delegated PROPERTIES TIMEOUT 600 LABELS "tcl"
+    ENVIRONMENT "${delegated};TCLLIBPATH=${CMAKE_BINARY_DIR}/tools/tcl")
+endif()
 # The tests of flipped bits, full disks and spilling once more, on encrypted stores.
 if(NOT MRD_SANITIZE)
   add_test(NAME encrypted.damage COMMAND unit_storage_engine_wt_damage)
