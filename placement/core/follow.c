@@ -30,7 +30,8 @@ void follow_led_elsewhere(struct follow *f, uint32_t region)
 
 /* The former leader does not say why it has handed over. A lead that comes from another region and
  * finds its clients here counts as having followed them. Its first window may be too short to
- * tell, so the second one counts too. */
+ * tell, so the second one counts too. Of a tablet that is seen for the first time, the former
+ * region is unknown. */
 uint32_t follow_led_here(struct follow *f, uint32_t own, uint32_t clients, int64_t mono_ns)
 {
     const int64_t later = mono_ns + FOLLOW_STAY_S * (int64_t)NS_PER_S;
@@ -39,11 +40,12 @@ uint32_t follow_led_here(struct follow *f, uint32_t own, uint32_t clients, int64
 
     if (is_new && clients == own)
         f->stays_until = later;
-    if (clients == FOLLOW_MIXED ? is_new : clients != 0)
+    if (clients == FOLLOW_MIXED ? is_new || f->led_in == 0 || f->was_unknown : clients != 0)
         f->guarded_until = later;
     if (clients == FOLLOW_MIXED)
         clients = 0;
     f->is_new_here = has_come;
+    f->was_unknown = f->led_in == 0;
     f->led_in = own;
     f->n_windows = clients == 0 || clients == own ? 0 : clients == f->wanted ? f->n_windows + 1 : 1;
     f->wanted = clients;

@@ -24,6 +24,7 @@ struct follow {            /* zeroed memory is fine */
     uint32_t wanted;       /* the other region that had the clients in the last windows */
     uint32_t n_windows;    /* how many those were */
     bool is_new_here;      /* the lead has just come from another region */
+    bool was_unknown;      /* the last window was the first in which a leader was known */
     int64_t stays_until;   /* it has followed its clients here */
     int64_t guarded_until; /* balancing leaves it in this region */
 };

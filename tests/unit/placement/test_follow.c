@@ -152,6 +152,22 @@ static void balancing_does_not_pass_a_shared_tablet_on(void **state)
     }
 }
 
+/* Its lead may have come from another region before this node has looked at it. */
+static void balancing_does_not_pass_a_new_shared_tablet_on(void **state)
+{
+    struct tablet t = {.leader = US};
+
+    (void)state;
+    end_window(&t);
+    assert_false(follow_guards_region(&t.at[US], t.now));
+    for (int i = 0; i <= FOLLOW_STAY_S / WINDOW_S; i++) {
+        serve(&t, EU, 20);
+        serve(&t, US, 20);
+        end_window(&t);
+        assert_int_equal(follow_guards_region(&t.at[US], t.now), i < FOLLOW_STAY_S / WINDOW_S);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +178,7 @@ int main(void)
         cmocka_unit_test(leader_that_has_followed_stays_for_five_minutes),
         cmocka_unit_test(balancing_resumes_when_the_clients_are_gone),
         cmocka_unit_test(balancing_does_not_pass_a_shared_tablet_on),
+        cmocka_unit_test(balancing_does_not_pass_a_new_shared_tablet_on),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
