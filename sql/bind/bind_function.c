@@ -1,6 +1,7 @@
 /* Calls of functions that are written in SQL: which one is meant, and what its arguments are. PostgreSQL's manual, 4.3 and 10.3. */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "base/hash.h"
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
@@ -412,9 +413,6 @@ static bool means_aggregate(const struct call *c)
 
 /* The arguments of the chosen one */
 
-/* Defaults that call functions with defaults can take exponential time, and printing must not. */
-enum { SHOWN_DEFAULTS_MAX = 3 };
-
 static enum status bind_default(struct binder *b, const struct object *f,
                                 const struct function_arg *a, struct bx **out, struct err *err)
 {
@@ -426,9 +424,6 @@ static enum status bind_default(struct binder *b, const struct object *f,
     struct expr *e;
     enum status st = ST_OK;
 
-    if (opts->as_written && b->default_depth == SHOWN_DEFAULTS_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                       "defaults of parameters are nested too deeply");
     b->default_depth++;
     own.uses = NULL; /* what it needs, its function does */
     own.params = NULL;
@@ -445,6 +440,43 @@ out:
         author_leave(scope);
     b->default_depth--;
     b->opts = opts;
+    return st;
+}
+
+struct typed_default {
+    const struct function_arg *arg;
+    struct bx value; /* a NULL of the default's type */
+    const struct typed_default *next;
+};
+
+/* Printing needs only the type of a default. Each one is bound once, because defaults that call
+ * functions with defaults would otherwise take exponential time. */
+static enum status stand_in_for_default(struct binder *b, const struct object *f,
+                                        const struct function_arg *a, uint32_t pos, struct bx **out,
+                                        struct err *err)
+{
+    struct bind_shared *shared = binder_shared(b);
+    const struct typed_default *known = shared->typed_defaults;
+    enum status st = ST_OK;
+
+    if (!function_type_is_polymorphic(a->type.type)) {
+        *out = bx_const(b, datum_null(a->type.type), pos);
+        return ST_OK;
+    }
+    while (known != NULL && known->arg != a)
+        known = known->next;
+    if (known == NULL) {
+        struct typed_default fresh = {.arg = a};
+
+        TRY(bind_default(b, f, a, out, err));
+        fresh.value = *bx_const(b, datum_null((*out)->type), pos);
+        fresh.value.typmod = (*out)->typmod;
+        fresh.value.decl = (*out)->decl;
+        fresh.next = shared->typed_defaults;
+        known = shared->typed_defaults = ARENA_COPY(b->mem, &fresh, 1, 0);
+    }
+    *out = ARENA_COPY(b->mem, &known->value, 1, 0);
+out:
     return st;
 }
 
@@ -487,8 +519,8 @@ static enum status place_args(struct call *c, const struct candidate *k, size_t 
 
         if (out[i] != NULL)
             continue;
-        if (opts->as_written && !function_type_is_polymorphic(a->type.type))
-            out[i] = bx_const(c->b, datum_null(a->type.type), c->e->pos);
+        if (opts->as_written)
+            TRY(stand_in_for_default(c->b, k->object, a, c->e->pos, &out[i], err));
         else
             TRY(bind_default(c->b, k->object, a, &out[i], err));
         c->computes_default |= out[i]->kind != BX_CONST;

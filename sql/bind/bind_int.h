@@ -153,6 +153,7 @@ struct bind_shared {
     uint64_t name_bytes; /* the most text that the labels and names in its literals can have */
     bool lists_named;    /* see bind_column_names() */
     const struct bind_named *named_objects;
+    const struct typed_default *typed_defaults;
     const struct object *created; /* a function that is not in the catalog yet; or NULL */
 };
 

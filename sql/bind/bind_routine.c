@@ -759,12 +759,13 @@ const char *routine_query_text(const struct catalog *c, const struct func_env *s
     const struct view_def *body = &shown;
     bool returns = o->function->form == BODY_RETURN;
     struct declared d;
+    struct err why;
 
     opts.as_written = true;
     if (routine_has_namesake_table(c, o))
         shown.sql = routine_body_renamed(&opts, o, NULL);
     opts.as_written = false;
-    if (declared_init(&d, &opts, o, NULL) != ST_OK)
-        return body->sql + (returns ? strlen("SELECT ") : 0);
+    if (declared_init(&d, &opts, o, &why) != ST_OK)
+        return kept_unbound(body->sql + (returns ? strlen("SELECT ") : 0), &why, mem);
     return (returns ? kept_target_show : kept_select_show)(&d.body.opts, session->path, body);
 }

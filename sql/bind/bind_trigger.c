@@ -138,13 +138,15 @@ const char *trigger_when_as_written(const struct bind_options *opts, const struc
     struct condition c;
     struct expr *e;
     struct bx *bound;
+    struct err why;
 
-    if (sql_parse_kept_expr(t->when_sql, opts->mem, &e, NULL) != ST_OK)
-        return t->when_sql;
+    if (sql_parse_kept_expr(t->when_sql, opts->mem, &e, &why) != ST_OK)
+        return kept_unbound(t->when_sql, &why, opts->mem);
     expr_each_column(e, id_to_name, &names);
     with_uses.uses = &uses;
-    if (bind_when(&c, &with_uses, names.table, e, &bound, NULL) == ST_OK)
-        kept_show_names(opts->catalog, opts->env, &uses, opts->mem);
+    if (bind_when(&c, &with_uses, names.table, e, &bound, &why) != ST_OK)
+        return kept_unbound(deparse_expr(e, opts->mem), &why, opts->mem);
+    kept_show_names(opts->catalog, opts->env, &uses, opts->mem);
     return deparse_expr(e, opts->mem);
 }
 

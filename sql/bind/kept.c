@@ -105,7 +105,8 @@ out:
 
 /* Parses and binds a kept text; what it mentions is in *out_uses. */
 static enum status read(const struct catalog *c, const struct func_catalog *names, const char *text,
-                        struct arena *mem, struct expr **out, struct bind_uses *out_uses)
+                        struct arena *mem, struct expr **out, struct bind_uses *out_uses,
+                        struct err *err)
 {
     struct func_env env = {.enums = &c->enums, .catalog = names};
     struct bind_options opts = {
@@ -113,8 +114,8 @@ static enum status read(const struct catalog *c, const struct func_catalog *name
     struct bx *bound;
     enum status st = ST_OK;
 
-    TRY(sql_parse_kept_expr(text, mem, out, NULL));
-    TRY(bind_value(&opts, *out, TYPE_UNKNOWN, -1, &bound, NULL));
+    TRY(sql_parse_kept_expr(text, mem, out, err));
+    TRY(bind_value(&opts, *out, TYPE_UNKNOWN, -1, &bound, err));
 out:
     return st;
 }
@@ -158,15 +159,42 @@ void kept_show_names(const struct catalog *c, const struct func_env *session,
         show_name(c, session->path, &uses->items[i], mem);
 }
 
+/* Only binding tells which literals name objects, so any with a digit may. */
+static bool may_have_object_numbers(const char *text)
+{
+    char quote = 0;
+
+    for (; *text != 0; text++) {
+        if (quote == '\'' && *text >= '0' && *text <= '9')
+            return true;
+        if (*text == quote)
+            quote = 0;
+        else if (quote == 0 && (*text == '\'' || *text == '"'))
+            quote = *text;
+    }
+    return false;
+}
+
+const char *kept_unbound(const char *text, const struct err *why, struct arena *mem)
+{
+    if (why->sqlstate[0] != '5' || !may_have_object_numbers(text))
+        return text;
+    return arena_printf(mem, "'' \"the names of objects cannot be printed: error %s\" %s",
+                        why->sqlstate, text);
+}
+
 const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem)
 {
     const struct search_path *path = session->path;
     struct bind_uses uses = {0};
     struct expr *e;
+    struct err why;
 
-    if (text == NULL || read(c, session->catalog, text, mem, &e, &uses) != ST_OK)
-        return names_show_types(c, path, text, mem);
+    if (text == NULL)
+        return NULL;
+    if (read(c, session->catalog, text, mem, &e, &uses, &why) != ST_OK)
+        return names_show_types(c, path, kept_unbound(text, &why, mem), mem);
     kept_show_names(c, session, &uses, mem);
     return names_show_types(c, path, deparse_expr(e, mem), mem);
 }
@@ -617,7 +645,7 @@ enum showing { SHOW_AS_WRITTEN, SHOW_FOLDED };
 /* Returns the query's tree with the names of today, or NULL if it cannot be bound. */
 static struct select_stmt *shown_tree(const struct bind_options *with,
                                       const struct search_path *path, const struct view_def *v,
-                                      enum showing how, struct bound *out_bound)
+                                      enum showing how, struct bound *out_bound, struct err *why)
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
@@ -627,23 +655,22 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     struct func_env env = *with->env;
     struct stmt stmt = {.kind = STMT_SELECT};
     const struct select_stmt *s;
-    struct err why;
 
     opts.uses = &uses;
     opts.as_written = how == SHOW_AS_WRITTEN;
     opts.env = &env;
     env.defers_calls = true;
-    if (kept_query_parse(v, mem, &s, NULL) != ST_OK)
+    if (kept_query_parse(v, mem, &s, why) != ST_OK)
         return NULL;
     stmt.select = (struct select_stmt *)(uintptr_t)s;
-    if (bind_stmt(&opts, &stmt, out_bound, &why) != ST_OK) {
+    if (bind_stmt(&opts, &stmt, out_bound, why) != ST_OK) {
         /* Constant conditions may have kept it within the limits when it was created. */
-        if (strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0 && how == SHOW_AS_WRITTEN)
-            return shown_tree(with, path, v, SHOW_FOLDED, out_bound);
+        if (strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0 && how == SHOW_AS_WRITTEN)
+            return shown_tree(with, path, v, SHOW_FOLDED, out_bound, why);
         /* It may name a sequence that an earlier release has dropped, or a renamed index. */
-        opts.lenient = !with->lenient && (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
-                                          strcmp(why.sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
-        return opts.lenient ? shown_tree(&opts, path, v, how, out_bound) : NULL;
+        opts.lenient = !with->lenient && (strcmp(why->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
+                                          strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
+        return opts.lenient ? shown_tree(&opts, path, v, how, out_bound, why) : NULL;
     }
     show_literals(with->catalog, &uses, with->env, mem);
     for (const struct bind_type_use *t = uses.types; t != NULL; t = t->next) {
@@ -673,11 +700,11 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
 
 /* Returns NULL if the query cannot be bound. */
 static const char *show_select(const struct bind_options *with, const struct search_path *path,
-                               const struct view_def *v)
+                               const struct view_def *v, struct err *why)
 {
     struct arena *mem = with->mem;
     struct bound bound;
-    struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound);
+    struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound, why);
     const char *sql;
     bool named;
 
@@ -689,10 +716,10 @@ static const char *show_select(const struct bind_options *with, const struct sea
 }
 
 static const char *show_target(const struct bind_options *with, const struct search_path *path,
-                               const struct view_def *v)
+                               const struct view_def *v, struct err *why)
 {
     struct bound bound;
-    const struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound);
+    const struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound, why);
 
     if (s == NULL)
         return NULL;
@@ -704,9 +731,9 @@ static const char *show_target(const struct bind_options *with, const struct sea
  * shown just because the reader has little memory left: the query has been bound within a budget. */
 static const char *show_beyond_budget(const struct bind_options *with,
                                       const struct search_path *path, const struct view_def *v,
-                                      typeof(show_select) *show)
+                                      typeof(show_select) *show, struct err *why)
 {
-    const char *text = show(with, path, v);
+    const char *text = show(with, path, v, why);
     struct bind_options own = *with;
     struct arena mem;
 
@@ -714,7 +741,7 @@ static const char *show_beyond_budget(const struct bind_options *with,
         return text;
     arena_init(&mem, 0);
     own.mem = &mem;
-    text = show(&own, path, v);
+    text = show(&own, path, v, why);
     text = text != NULL ? arena_strdup(with->mem, text) : NULL;
     arena_fini(&mem);
     return text;
@@ -723,15 +750,17 @@ static const char *show_beyond_budget(const struct bind_options *with,
 const char *kept_select_show(const struct bind_options *with, const struct search_path *path,
                              const struct view_def *v)
 {
-    const char *text = show_beyond_budget(with, path, v, show_select);
+    struct err why;
+    const char *text = show_beyond_budget(with, path, v, show_select, &why);
 
-    return text != NULL ? text : v->sql;
+    return text != NULL ? text : kept_unbound(v->sql, &why, with->mem);
 }
 
 const char *kept_target_show(const struct bind_options *with, const struct search_path *path,
                              const struct view_def *v)
 {
-    const char *text = show_beyond_budget(with, path, v, show_target);
+    struct err why;
+    const char *text = show_beyond_budget(with, path, v, show_target, &why);
 
-    return text != NULL ? text : v->sql + strlen("SELECT ");
+    return text != NULL ? text : kept_unbound(v->sql + strlen("SELECT "), &why, with->mem);
 }

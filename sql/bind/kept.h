@@ -22,6 +22,10 @@ void kept_settle(const struct bind_uses *uses, struct arena *mem);
 /* Undoes that for the objects that literals name, in the tree whose binding has noted `uses`. */
 void kept_show_names(const struct catalog *c, const struct func_env *session,
                      const struct bind_uses *uses, struct arena *mem);
+/* Returns what is shown for a stored text whose binding has failed with `why`. If a limit was the
+ * cause, the text might load elsewhere, where its numbers mean other objects. It then begins with
+ * words that no parser accepts. */
+const char *kept_unbound(const char *text, const struct err *why, struct arena *mem);
 /* A stored value as people write it, with the names of today. */
 const char *kept_value_show(const struct catalog *c, const struct func_env *session,
                             const char *text, struct arena *mem);

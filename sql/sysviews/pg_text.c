@@ -108,11 +108,13 @@ static const char *with_object_names(const struct pg_text_source *from, const st
     const char *text = sql;
     struct expr *e;
     struct bx *bound;
+    struct err why;
 
     arena_init(&mem, 0);
-    if (sql_parse_kept_expr(sql, &mem, &e, NULL) == ST_OK &&
-        bind_over_row(&opts, t, e, want, -1, &bound, NULL) == ST_OK &&
-        (uses.n > 0 || uses.literals != NULL)) {
+    if (sql_parse_kept_expr(sql, &mem, &e, &why) != ST_OK ||
+        bind_over_row(&opts, t, e, want, -1, &bound, &why) != ST_OK) {
+        text = kept_unbound(sql, &why, from->mem);
+    } else if (uses.n > 0 || uses.literals != NULL) {
         kept_show_names(from->catalog, from->env, &uses, &mem);
         text = arena_strdup(from->mem, deparse_expr(e, &mem));
     }

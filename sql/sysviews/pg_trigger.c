@@ -1,6 +1,7 @@
 /* pg_trigger, information_schema.triggers and pg_get_triggerdef(). */
 #include "base/text.h"
 #include "sql/bind/citext_operators.h"
+#include "sql/bind/kept.h"
 #include "sql/bind/triggers.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
@@ -45,12 +46,13 @@ static const char *condition_text(const struct pg_text_source *from, const struc
     struct trigger t = *o->trigger;
     struct bx *bound;
     const char *text;
+    struct err why;
 
     if (t.when_sql == NULL)
         return NULL;
     respell_for_dump(opts, on, &t);
-    if (bind_trigger_when(&opts, on, &t, &bound, NULL) != ST_OK)
-        return o->trigger->when_sql;
+    if (bind_trigger_when(&opts, on, &t, &bound, &why) != ST_OK)
+        return kept_unbound(o->trigger->when_sql, &why, from->mem);
     env.enums = NULL; /* labels get their names together with the types */
     rule_print(bound, &(struct rule_text){
                           .buf = &out, .env = &env, .pretty = from->pretty, .table = row_name});
