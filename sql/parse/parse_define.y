@@ -275,7 +275,7 @@ constraint_elem(A) ::= FOREIGN(T) KEY LP names(L) RP REFERENCES references(R). {
 }
 
 %type create_index {struct stmt *}
-create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name(N) ON only_relation(R)
+create_index(A) ::= CREATE(T) opt_unique(U) INDEX opt_concurrently(C) index_name(N) ON dml_relation(R)
                     opt_method(M) LP index_columns(L) RP opt_include(I) nulls_distinct(D) opt_storage(O)
                     index_parent(P) opt_where(W). {
     L->interleave = P;
@@ -314,9 +314,6 @@ index_name(A) ::= IF NOT EXISTS colid(N). {
     A->pos = N.pos;
     A->if_not_exists = true;
 }
-%type only_relation {struct qual_name}
-only_relation(A) ::= relation(A).
-only_relation(A) ::= ONLY relation(R). { A = R; A.only = true; }
 %type opt_method {const char *}
 opt_method(A) ::= . { A = NULL; }
 opt_method(A) ::= USING colid(N). { A = N.name; }
@@ -370,7 +367,7 @@ drop_behavior(A) ::= CASCADE. { A = 1; }
 drop_behavior(A) ::= RESTRICT. { A = 0; }
 
 %type truncate {struct stmt *}
-truncate(A) ::= TRUNCATE opt_table truncate_tables(L) identity(I) drop_behavior(B). {
+truncate(A) ::= TRUNCATE opt_table dml_relations(L) identity(I) drop_behavior(B). {
     struct truncate_stmt *t = arena_zalloc(p->mem, sizeof *t);
 
     *t = (struct truncate_stmt){L, B != 0, I != 0};
@@ -378,9 +375,6 @@ truncate(A) ::= TRUNCATE opt_table truncate_tables(L) identity(I) drop_behavior(
 }
 opt_table ::= .
 opt_table ::= TABLE.
-%type truncate_tables {struct qual_name_list}
-truncate_tables(A) ::= dml_relation(R). { A = qual_add(p, (struct qual_name_list){NULL, 0}, R); }
-truncate_tables(A) ::= truncate_tables(L) COMMA dml_relation(R). { A = qual_add(p, L, R); }
 identity(A) ::= . { A = 0; }
 identity(A) ::= CONTINUE IDENTITY. { A = 0; }
 identity(A) ::= RESTART IDENTITY. { A = 1; }

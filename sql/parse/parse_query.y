@@ -35,14 +35,11 @@ simple_select(A) ::= select_head(S) opt_into(I) opt_from(F) opt_as_of(O) opt_whe
     A = select_done(p, A);
 }
 simple_select(A) ::= values(S). { A = select_done(p, S); }
-simple_select(A) ::= TABLE(T) relation(R). {
-    struct from_item *f = from_new(p, FROM_TABLE, R.pos);
-
-    f->table.name = R;
+simple_select(A) ::= TABLE(T) from_relation(F). {
     A = select_new(p, SELECT_PLAIN, T.pos);
     A->targets = target_add(p, A->targets,
                             (struct target){expr_star(p, (struct ident_list){NULL, 0}, T.pos), NULL, T.pos});
-    A->from = from_add(p, A->from, f);
+    A->from = from_add(p, A->from, F);
     A = select_done(p, A);
 }
 simple_select(A) ::= select_clause(L) UNION(T) set_all(Q) select_clause(R). [UNION] {
@@ -197,12 +194,11 @@ from(A) ::= LATERAL(T) select_parens(S) opt_alias(N). {
 from(A) ::= joined(A).
 from(A) ::= LP joined(J) RP alias(N). { A = from_alias(J, N); }
 %type from_relation {struct from_item *}
-from_relation(A) ::= relation(R). { A = from_new(p, FROM_TABLE, R.pos); A->table.name = R; }
-from_relation(A) ::= relation(R) STAR. { A = from_new(p, FROM_TABLE, R.pos); A->table.name = R; }
-from_relation(A) ::= ONLY relation(R). {
+from_relation(A) ::= dml_relation(R). {
     A = from_new(p, FROM_TABLE, R.pos);
     A->table.name = R;
-    A->table.only = true;
+    A->table.name.only = false;
+    A->table.only = R.only;
 }
 %type from_calls {struct from_item *}
 from_calls(A) ::= from_call(C). { A = from_func(p, NULL, C, NULL); }
@@ -522,6 +518,10 @@ dml_target(A) ::= dml_relation(R) AS colid(N). {
 dml_relation(A) ::= relation(A).
 dml_relation(A) ::= relation(R) STAR. { A = R; }
 dml_relation(A) ::= ONLY relation(R). { A = R; A.only = true; }
+dml_relation(A) ::= ONLY LP relation(R) RP. { A = R; A.only = true; }
+%type dml_relations {struct qual_name_list}
+dml_relations(A) ::= dml_relation(R). { A = qual_add(p, (struct qual_name_list){NULL, 0}, R); }
+dml_relations(A) ::= dml_relations(L) COMMA dml_relation(R). { A = qual_add(p, L, R); }
 %type sets {struct set_list}
 sets(A) ::= set_item(A).
 sets(A) ::= sets(L) COMMA set_item(S). { A = set_concat(p, L, S); }

@@ -325,7 +325,7 @@ maintenance(A) ::= ANALYZE opt_verbose opt_vacuum_tables(L). {
 maintenance(A) ::= CHECKPOINT. {
     A = maintenance_new(p, STMT_CHECKPOINT, (struct qual_name_list){NULL, 0});
 }
-maintenance(A) ::= LOCK opt_table relations(L) lock_mode(M) opt_nowait(N). {
+maintenance(A) ::= LOCK opt_table dml_relations(L) lock_mode(M) opt_nowait(N). {
     A = maintenance_new(p, STMT_LOCK, L);
     A->maintenance->mode = M;
     A->maintenance->nowait = N != 0;
