@@ -15,6 +15,14 @@ static inline bool domain_is_over_items(const struct catalog *c, const struct do
     return over != NULL && type_is_array(d->base) && !type_is_array(over->domain->base);
 }
 
+/* Would CREATE DOMAIN copy a default from the domain below? */
+static inline bool domain_inherits_default(const struct catalog *c, const struct domain *d)
+{
+    const struct object *over = d->over != 0 ? catalog_object_by_id(c, d->over) : NULL;
+
+    return over != NULL && over->domain->default_sql != NULL && !domain_is_over_items(c, d);
+}
+
 static inline enum sql_type domain_declared_base(const struct catalog *c, const struct domain *d)
 {
     return column_declared_type(&(struct column){

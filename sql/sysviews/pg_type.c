@@ -181,7 +181,7 @@ static void put_domain(const struct virtual_source *from, struct virtual_rows *o
     if (d->collation != 0)
         row[pg_type_typcollation].i = d->collation;
     text = pg_domain_default_text(&source, d);
-    if (text == NULL && over != NULL && over->default_sql != NULL)
+    if (text == NULL && domain_inherits_default(from->catalog, d))
         text = "NULL"; /* or the load of a dump would copy the default of the domain below */
     pg_put_text(&row[pg_type_typdefault], text);
     pg_put_text(&row[pg_type_typdefaultbin], text);

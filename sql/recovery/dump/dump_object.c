@@ -294,9 +294,7 @@ void dump_ready_domain_parts(const struct dumper *d, const struct object *o)
 
 static void complete_domain(const struct dumper *d, const struct object *o)
 {
-    const struct domain *base = domain_of(d->catalog, o->domain->over); /* its default is copied */
-
-    if (o->domain->default_sql == NULL && base != NULL && base->default_sql != NULL)
+    if (o->domain->default_sql == NULL && domain_inherits_default(d->catalog, o->domain))
         dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s DROP DEFAULT", dump_name(d, o));
     for (size_t part = 0; part <= o->domain->n_checks; part++)
         add_domain_part(d, o, part);
