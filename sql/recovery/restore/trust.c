@@ -40,6 +40,17 @@ static bool is_trusted(const struct need *n, const struct object *is)
             has_owner_of(n, restore_namesake(c->now, is, c->then->catalog, c->then->mem), is));
 }
 
+/* A new role with the name of a dropped owner gets what is restored, but not a copy. */
+static bool will_own_user(const struct need *n, const struct object *is)
+{
+    const struct restore_check *c = n->c;
+
+    return !c->request->inert && n->user->owner != 0 &&
+           roles_by_id(c->now, n->user->owner) == NULL &&
+           catalog_object_by_id(c->now, n->user->id) == NULL &&
+           restore_has_same_owner(c->then->catalog, n->user, c->now, is, false);
+}
+
 /* The owner of a definition may have put a superuser's private object under the name. */
 static enum status check_right(const struct need *n, const struct object *is, struct err *err)
 {
@@ -68,7 +79,7 @@ static enum status check_heir(const struct need *n, const struct object *is, str
 
     if (is == NULL)
         return ST_OK;
-    if (is_trusted(n, is))
+    if (is_trusted(n, is) || will_own_user(n, is))
         return check_right(n, is, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                   "today's %s %s was created by another role", object_noun(is),
