@@ -177,6 +177,15 @@ out:
     return st;
 }
 
+/* A dump writes the null items of arrays as NULL, but loads with the defaults of its database. */
+static enum status prepare_for_load(struct session *s, bool local, struct err *err)
+{
+    if (!settings_text_style(s->settings)->no_array_nulls ||
+        !same_text(settings_get(s->settings, "check_function_bodies", NULL), "off"))
+        return ST_OK;
+    return session_set_value(s, "array_nulls", "on", local, err);
+}
+
 enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *tag, size_t size,
                              struct err *err)
 {
@@ -198,6 +207,8 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
                            "SET LOCAL can only be used in transaction blocks");
         TRY(session_set_value(s, t->name, value, local, err));
         session_warn_unheeded(s, t->name, value);
+        if (strcasecmp(t->name, "check_function_bodies") == 0)
+            TRY(prepare_for_load(s, local, err));
         break;
     case SET_DEFAULT:
         (void)snprintf(tag, size, t->reset ? "RESET" : "SET");
