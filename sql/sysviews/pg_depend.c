@@ -220,10 +220,9 @@ static void put_descendants(struct virtual_rows *out, const struct catalog *c, s
 {
     put(out, part, relation(t->id), NORMAL);
     for (size_t i = 0; t->has_inner && i < t->n_references; i++) {
-        const struct table *child = catalog_table_by_id(c, t->references[i].child);
-        const struct constraint *k = table_interleaving(child);
+        const struct table *child = pg_interleaved_child(c, t, i);
 
-        if (k != NULL && k->id == t->references[i].constraint && k->foreign->parent == t->id)
+        if (child != NULL)
             put_descendants(out, c, part, child);
     }
 }
@@ -235,7 +234,7 @@ static void put_family(const struct virtual_source *from, struct virtual_rows *o
 {
     const struct catalog *c = from->catalog;
 
-    if (t != NULL && pg_creates_key(from->env, t))
+    if (t != NULL && pg_creates_key(from->catalog, from->env, t))
         put_descendants(out, c, part,
                         t->n_levels > 0 ? catalog_table_by_id(c, t->levels[0].table) : t);
 }
@@ -261,7 +260,7 @@ static void put_interleaving(const struct virtual_source *from, struct virtual_r
         put_family(from, out, object_address(o), catalog_table_by_id(c, o->schema));
     if (t == NULL)
         return;
-    if (pg_creates_key(from->env, t) && table_interleaving(t) != NULL && !is_type_in_ancestor(c, o))
+    if (pg_creates_key(from->catalog, from->env, t) && table_interleaving(t) != NULL && !is_type_in_ancestor(c, o))
         put(out, relation(o->id), relation(table_interleaving(t)->foreign->parent), NORMAL);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
         put_family(from, out, index_owner(c, t, &t->indexes[i]), t);

@@ -117,7 +117,9 @@ struct ref;
 bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
                           const struct object *from, const struct ref *r);
 /* Returns whether a dump creates the table's primary key with the table, for an interleaving. */
-bool pg_creates_key(const struct func_env *env, const struct table *t);
+bool pg_creates_key(const struct catalog *c, const struct func_env *env, const struct table *t);
+/* Returns the table of t's reference at this position if it is interleaved by it, else NULL. */
+const struct table *pg_interleaved_child(const struct catalog *c, const struct table *t, size_t at);
 /* Returns "placement=..." for the database's policy, or NULL. */
 const char *pg_placement_setting(const struct virtual_source *from, uint32_t database,
                                  struct arena *mem);

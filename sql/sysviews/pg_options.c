@@ -91,9 +91,22 @@ bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, con
     return needed ? dump_includes_placement(env) : has_early_index(c, env, t);
 }
 
-bool pg_creates_key(const struct func_env *env, const struct table *t)
+const struct table *pg_interleaved_child(const struct catalog *c, const struct table *t, size_t at)
 {
-    return (t->n_levels > 0 || t->has_inner) && dump_is_reading(env) &&
+    const struct table *child = catalog_table_by_id(c, t->references[at].child);
+    const struct constraint *k = table_interleaving(child);
+
+    return k != NULL && k->id == t->references[at].constraint && k->foreign->parent == t->id ? child
+                                                                                             : NULL;
+}
+
+bool pg_creates_key(const struct catalog *c, const struct func_env *env, const struct table *t)
+{
+    bool is_in_family = t->n_levels > 0;
+
+    for (size_t i = 0; t->has_inner && !is_in_family && i < t->n_references; i++)
+        is_in_family = pg_interleaved_child(c, t, i) != NULL;
+    return is_in_family && dump_is_reading(env) &&
            dump_includes_placement(env);
 }
 
@@ -169,9 +182,9 @@ static void add_placement(struct options *o, const struct object *table)
         add(o, whose.table != NULL ? OPTION_PLACEMENT : OPTION_INHERITED_PLACEMENT,
             placement_on_one_line(policy, o->from.mem));
     if (pg_creates_indexes(c, o->from.env, table->table) ||
-        pg_creates_key(o->from.env, table->table))
+        pg_creates_key(o->from.catalog, o->from.env, table->table))
         add_setup(o, table);
-    if (pg_creates_key(o->from.env, table->table) && table_interleaving(table->table) != NULL)
+    if (pg_creates_key(o->from.catalog, o->from.env, table->table) && table_interleaving(table->table) != NULL)
         add_interleaving(o, table_interleaving(table->table));
 }
 
