@@ -381,6 +381,20 @@ static void add_domain_check(struct search *s, const struct ref_link *l, struct 
     add_missing(s, l, d, found);
 }
 
+/* Either catalog may have the table as a restore has created it. */
+static bool existed_then(const struct search *s, const struct table *t)
+{
+    uint32_t origin = restore_origin(s->now, t->id);
+
+    if (catalog_object_by_id(s->then, t->id) != NULL)
+        return true;
+    for (size_t i = 0; i < s->then->n_tables; i++) {
+        if (restore_origin(s->then, s->then->tables[i]->id) == origin)
+            return true;
+    }
+    return false;
+}
+
 /* A partition that was created after the drop would have inherited the default. */
 static void add_newer_partitions(struct search *s, const struct object *was,
                                  const struct table *parent, const char *column)
@@ -388,8 +402,7 @@ static void add_newer_partitions(struct search *s, const struct object *was,
     for (size_t i = 0; parent->partitioning != NULL && i < parent->partitioning->n; i++) {
         const struct table *t = catalog_table_by_id(s->now, parent->partitioning->items[i].table);
 
-        if (catalog_object_by_id(s->then, restore_origin(s->now, t->id)) == NULL &&
-            t->columns[table_column(t, column)].default_sql == NULL)
+        if (t->columns[table_column(t, column)].default_sql == NULL && !existed_then(s, t))
             add(s, (struct dependent){
                        .kind = DEPENDENT_LOST,
                        .object = was,
