@@ -16,6 +16,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
+#include "sql/expr/author.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/parse.h"
 #include "sql/types/type_name.h"
@@ -195,9 +196,9 @@ static uint64_t guards_of(const struct table *t, uint16_t column)
 }
 
 /* Stored values are bound and computed with the privileges of the table's owner. Returns the owner,
- * and makes it the user of `env` until leave_owner(). */
+ * and makes it the user of `env` and of the session until *out_acting ends. */
 static const struct func_user *enter_owner(const struct bind_options *opts, const struct table *t,
-                                           struct func_env *env)
+                                           struct func_env *env, struct acting *out_acting)
 {
     struct func_user *owner = arena_alloc(opts->mem, sizeof *owner);
 
@@ -206,18 +207,12 @@ static const struct func_user *enter_owner(const struct bind_options *opts, cons
     if (env->user != NULL && env->user->role != owner->role) {
         env->user = owner;
         owner->stored_author = owner->superuser ? ROLES_NO_AUTHOR : 0;
-        if (env->catalog != NULL)
-            env->catalog->act_as(env->catalog->arg, owner);
+        *out_acting = acting_begin(env, owner);
     } else {
+        *out_acting = (struct acting){0};
         stored_guard_superuser(env, opts->mem);
     }
     return owner;
-}
-
-static void leave_owner(const struct func_env *env, const struct func_user *owner)
-{
-    if (env->user == owner && env->catalog != NULL)
-        env->catalog->act_as(env->catalog->arg, owner->on_behalf);
 }
 
 /* Predicates come before the expressions that they guard. */
@@ -236,7 +231,8 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     struct func_env env = *opts->env;
     struct bind_options own = {.catalog = opts->catalog, .env = &env, .mem = opts->mem};
     struct row_value *values = arena_alloc(opts->mem, (t->n_columns + 1) * sizeof *values);
-    const struct func_user *owner = enter_owner(opts, t, &env);
+    struct acting acting;
+    const struct func_user *owner = enter_owner(opts, t, &env, &acting);
     const struct zone *zone;
     struct index_env of_index;
     struct row_binder r;
@@ -271,7 +267,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     *out = values;
     *out_n = n;
 out:
-    leave_owner(&env, owner);
+    acting_end(acting);
     return st;
 }
 
@@ -595,9 +591,10 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
     struct bind_options own = *opts;
     struct row_binder r;
     struct expr *e;
+    struct acting acting;
     enum status st;
 
-    *out = (struct row_value){.column = column, .owner = enter_owner(opts, t, &env)};
+    *out = (struct row_value){.column = column, .owner = enter_owner(opts, t, &env, &acting)};
     own.env = &env;
     if (env.user == out->owner) { /* the caller's functions are bound with other privileges */
         own.rights = NULL;
@@ -613,7 +610,7 @@ static enum status bind_generated_value(const struct bind_options *opts, const s
         if (r.row->want[i])
             inputs[out->n_inputs++] = i;
 out:
-    leave_owner(&env, out->owner);
+    acting_end(acting);
     return st;
 }
 

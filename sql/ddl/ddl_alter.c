@@ -93,9 +93,9 @@ enum status alter_eval_default(const struct alter *a, const struct column *c, co
         return bx_eval(e, &ev, out, err);
     owner_env_init(&as_owner, catalog, a->b.t, ev.env);
     ev.env = &as_owner.env;
-    owner_env_enter(&as_owner);
+    const struct acting acting = owner_env_enter(&as_owner);
     st = bx_eval(e, &ev, out, err);
-    owner_env_leave(&as_owner);
+    acting_end(acting);
     return st;
 }
 

@@ -34,16 +34,9 @@ void owner_env_init(struct owner_env *o, const struct catalog *c, const struct t
         o->env.user = &o->owner;
 }
 
-void owner_env_enter(const struct owner_env *o)
+struct acting owner_env_enter(const struct owner_env *o)
 {
-    if (o->env.user == &o->owner && o->env.catalog != NULL)
-        o->env.catalog->act_as(o->env.catalog->arg, &o->owner);
-}
-
-void owner_env_leave(const struct owner_env *o)
-{
-    if (o->env.user == &o->owner && o->env.catalog != NULL)
-        o->env.catalog->act_as(o->env.catalog->arg, o->owner.on_behalf);
+    return o->env.user == &o->owner ? acting_begin(&o->env, &o->owner) : (struct acting){0};
 }
 
 static const struct table *find_changed_table(const void *change, uint32_t id)
@@ -73,11 +66,10 @@ enum status ddl_open_guest(const struct change *c, const struct table *t,
 static enum status bind_as_owner(struct ask *a, struct err *err)
 {
     struct bind_options opts = {.catalog = a->o.catalog, .env = &a->as_owner.env, .mem = &a->mem};
-    enum status st;
+    const struct acting acting = owner_env_enter(&a->as_owner);
+    enum status st = bind_rules(&opts, &a->table, &a->rules, err);
 
-    owner_env_enter(&a->as_owner);
-    st = bind_rules(&opts, &a->table, &a->rules, err);
-    owner_env_leave(&a->as_owner);
+    acting_end(acting);
     return st;
 }
 
@@ -266,11 +258,10 @@ out:
 
 enum status ask_row(struct ask *a, const struct datum *row, struct err *err)
 {
-    enum status st;
+    const struct acting acting = owner_env_enter(&a->as_owner);
+    enum status st = ask_rules(a, row, err);
 
-    owner_env_enter(&a->as_owner);
-    st = ask_rules(a, row, err);
-    owner_env_leave(&a->as_owner);
+    acting_end(acting);
     TRY(st);
     arena_reset(&a->row_mem);
     if (a->foreign == NULL)

@@ -9,6 +9,7 @@
 
 #include "sql/exec/exec_foreign.h"
 #include "sql/exec/exec_rules.h"
+#include "sql/expr/author.h"
 
 /* The name under which a row outside its partition's bounds is reported. */
 #define ASK_PARTITION_CONSTRAINT "partition constraint"
@@ -42,9 +43,8 @@ struct owner_env {
  * who validates them. A caller without the owner's privileges, such as a domain's owner, gains none. */
 void owner_env_init(struct owner_env *o, const struct catalog *c, const struct table *t,
                     const struct func_env *caller);
-/* Expressions are bound and evaluated between these two, which switch the session's user. */
-void owner_env_enter(const struct owner_env *o);
-void owner_env_leave(const struct owner_env *o);
+/* Expressions are bound and evaluated between this and acting_end(). */
+struct acting owner_env_enter(const struct owner_env *o) MRD_CHECKED;
 
 struct ask {
     struct ask_options o;

@@ -177,11 +177,10 @@ static enum status check_keys(struct write_env *w, struct ask *indexes, struct d
 {
     const struct rules_env env = {w->table, &indexes->rules, &indexes->as_owner.env, w->mem};
     struct write_conflict conflict;
-    enum status st;
+    const struct acting acting = owner_env_enter(&indexes->as_owner);
+    enum status st = rules_apply_alone(rules_complete, &env, ask_source(indexes), row, err);
 
-    owner_env_enter(&indexes->as_owner);
-    st = rules_apply_alone(rules_complete, &env, ask_source(indexes), row, err);
-    owner_env_leave(&indexes->as_owner);
+    acting_end(acting);
     TRY(st);
     TRY(write_find_conflict(w, row, 0, false, &conflict, err));
     if (conflict.index != NULL)

@@ -150,9 +150,9 @@ static enum status validate_rows(struct ask *ask, struct txn_scan *scan, struct 
     while ((st = txn_scan_next(scan, &key, &value, err)) == ST_OK) {
         arena_reset(row_mem);
         TRY(row_decode(t, &t->indexes[0], key, value, all, row, row_mem, err));
-        owner_env_enter(&ask->as_owner);
+        const struct acting acting = owner_env_enter(&ask->as_owner);
         st = rules_apply_alone(rules_complete, &rules, ask_source(ask), row, err);
-        owner_env_leave(&ask->as_owner);
+        acting_end(acting);
         TRY(st);
         TRY(ask_row(ask, row, err));
     }
@@ -192,7 +192,7 @@ static enum status validate_table(struct validation *v, const struct table *t, b
     if (c->env->env->user != NULL)
         as_owner.env.user = &as_owner.owner;
     arena_init(&row_mem, c->env->memory);
-    owner_env_enter(&as_owner);
+    const struct acting acting = owner_env_enter(&as_owner);
     st = ask_init(&ask,
                   &(struct ask_options){.catalog = v->after,
                                         .env = &as_owner.env,
@@ -210,7 +210,7 @@ static enum status validate_table(struct validation *v, const struct table *t, b
     else if (st == ST_OK)
         st = validate_rows(&ask, scan, &row_mem, err);
     ask_fini(&ask);
-    owner_env_leave(&as_owner);
+    acting_end(acting);
     arena_fini(&row_mem);
     txn_scan_close(scan);
     return st;

@@ -50,13 +50,13 @@ static enum status check_domain(const struct joining *j, const struct column *ke
     if (key->domain == 0 || !ddl_checks_bodies(c) || schema_is_staged(c->catalog, j->table->schema))
         return ST_OK;
     owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
-    owner_env_enter(&as_owner);
+    const struct acting acting = owner_env_enter(&as_owner);
     TRY(bind_domain(&opts, key->domain, key->domain_items, &domain, err));
     rules.domains = &(struct row_domain){.domain = domain};
     if (!rules_run_statements(&rules))
         TRY(domain_check(domain, value, opts.env, opts.mem, err));
 out:
-    owner_env_leave(&as_owner);
+    acting_end(acting);
     return st;
 }
 
@@ -284,7 +284,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
 
     arena_init(&row_mem, c->env->memory);
     owner_env_init(&as_owner, c->catalog, j->parent, c->env->env);
-    owner_env_enter(&as_owner);
+    const struct acting acting = owner_env_enter(&as_owner);
     TRY(bind_partition_key(&opts, j->parent, t, &rule.key, err));
     TRY(bind_partition_rule(&opts, j->parent, t, &rule.above, err));
     TRY(ddl_open_guest(c, j->parent, e.rules, opts.env, &guest, err));
@@ -304,7 +304,7 @@ static enum status check_rows(const struct joining *j, const struct table *t, ui
     }
     st = !fits ? misfit(j, t, member, err) : st == ST_NOTFOUND ? ST_OK : st;
 out:
-    owner_env_leave(&as_owner);
+    acting_end(acting);
     txn_scan_close(scan);
     guest_close(guest);
     arena_fini(&row_mem);

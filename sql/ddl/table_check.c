@@ -18,6 +18,7 @@
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_exclusion.h"
+#include "sql/expr/author.h"
 #include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/datum_same.h"
@@ -690,6 +691,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
                               .partition_too = true,
                               .broken = report_broken,
                               .arg = &c};
+    struct acting acting = {0};
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
@@ -716,8 +718,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     c.env.defers_calls = true; /* a computed call would hide the settings that it reads */
     (void)catalog_use_text_rules(catalog);
     c.env.user = &c.owner;
-    if (c.env.catalog != NULL)
-        c.env.catalog->act_as(c.env.catalog->arg, &c.owner);
+    acting = acting_begin(&c.env, &c.owner);
     c.row = arena_zalloc(&mem, c.t->n_columns * sizeof *c.row);
     c.all = arena_alloc(&mem, c.t->n_columns);
     memset(c.all, true, c.t->n_columns);
@@ -729,8 +730,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     TRY(check_indexes(&c, err));
     TRY(txn_answer(c.txn, err));
 out:
-    if (c.env.catalog != NULL)
-        c.env.catalog->act_as(c.env.catalog->arg, c.owner.on_behalf);
+    acting_end(acting);
     ask_fini(&c.ask);
     txn_free(c.txn);
     catalog_unref(catalog);

@@ -214,9 +214,9 @@ static enum status check_rules(struct search *s, struct datum *row, struct err *
     enum status st = ST_OK;
 
     if (s->pass->completes) {
-        owner_env_enter(&a->as_owner);
+        const struct acting acting = owner_env_enter(&a->as_owner);
         st = rules_apply_alone(rules_complete, &e, ask_source(a), row, err);
-        owner_env_leave(&a->as_owner);
+        acting_end(acting);
     }
     return st == ST_OK ? ask_row(a, row, err) : st;
 }

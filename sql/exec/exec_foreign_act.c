@@ -9,6 +9,7 @@
 #include "sql/exec/exec_foreign_find.h"
 #include "sql/exec/exec_route.h"
 #include "sql/exec/exec_trigger.h"
+#include "sql/expr/author.h"
 #include "sql/limits.h"
 #include "sql/types/numeric.h"
 #include "sql/types/type_ops.h"
@@ -84,18 +85,17 @@ out:
 
 /* CASCADE, SET NULL, SET DEFAULT */
 
-/* Switches to the owner of the child table, whose record is stored in `owner`. Returns false if
- * that is the current user. Otherwise the caller switches back. */
-static bool act_as_owner(struct foreign *f, const struct table *child, struct func_user *owner)
+/* Switches to the owner of the child table, whose record is stored in `owner`. */
+static struct acting act_as_owner(struct foreign *f, const struct table *child,
+                                  struct func_user *owner)
 {
     const struct func_env *env = f->e.env;
 
     *owner = roles_owner_of(f->e.catalog, child, env->user);
-    if (env->user == NULL || env->catalog == NULL || env->user->role == owner->role)
-        return false;
+    if (env->user == NULL || env->user->role == owner->role)
+        return (struct acting){0};
     owner->is_job = true; /* a superuser lends its rights to no other role's code (expr/author.h) */
-    env->catalog->act_as(env->catalog->arg, owner);
-    return true;
+    return acting_begin(env, owner);
 }
 
 static enum status rules_of(struct foreign *f, const struct table *t,
@@ -108,16 +108,14 @@ static enum status rules_of(struct foreign *f, const struct table *t,
     while (r != NULL && r->table != t)
         r = r->next;
     if (r == NULL) {
-        const struct func_user *caller = f->e.env->user;
         struct func_user owner;
-        bool acts = act_as_owner(f, t, &owner);
+        const struct acting acting = act_as_owner(f, t, &owner);
 
         r = arena_alloc(f->e.mem, sizeof *r);
         r->table = t;
         r->next = f->rules;
         st = bind_rules(&opts, t, &r->rules, err);
-        if (acts)
-            f->e.env->catalog->act_as(f->e.env->catalog->arg, caller);
+        acting_end(acting);
         TRY(st);
         f->rules = r;
     }
@@ -267,14 +265,11 @@ struct action_triggers {
 static enum status fire_before_statement(struct foreign *f, const struct event *e,
                                          struct action_triggers *a, struct err *err)
 {
-    const struct func_env *env = f->e.env;
-    const struct func_user *caller = env->user;
     struct func_user owner;
-    bool acts = act_as_owner(f, e->link->child, &owner);
+    const struct acting acting = act_as_owner(f, e->link->child, &owner);
     enum status st = triggers_begin_statement(&a->statement, a->event, err);
 
-    if (acts)
-        env->catalog->act_as(env->catalog->arg, caller);
+    acting_end(acting);
     return st;
 }
 
@@ -336,13 +331,11 @@ static enum status begin_triggers(struct foreign *f, const struct event *e,
     if (f->e.run == NULL)
         return ST_OK;
     if (l->triggers == NULL) {
-        const struct func_user *caller = f->e.env->user;
         struct func_user owner;
-        bool acts = act_as_owner(f, e->link->child, &owner);
+        const struct acting acting = act_as_owner(f, e->link->child, &owner);
 
         st = bind_link_triggers(f, l, err);
-        if (acts)
-            f->e.env->catalog->act_as(f->e.env->catalog->arg, caller);
+        acting_end(acting);
         TRY(st);
     }
     if (l->triggers->row == NULL && l->triggers->statement == NULL)
@@ -574,9 +567,8 @@ static enum status change_children(struct foreign *f, const struct event *e,
                                    struct err *err)
 {
     const struct func_env *env = f->e.env;
-    const struct func_user *caller = env->user;
     struct func_user owner;
-    bool acts = act_as_owner(f, e->link->child, &owner);
+    const struct acting acting = act_as_owner(f, e->link->child, &owner);
     enum status st = ST_OK;
 
     for (size_t i = 0; i < children->n; i++) {
@@ -590,8 +582,7 @@ static enum status change_children(struct foreign *f, const struct event *e,
         TRY(limit_time(env, err));
     }
 out:
-    if (acts)
-        env->catalog->act_as(env->catalog->arg, caller);
+    acting_end(acting);
     return st;
 }
 

@@ -4,6 +4,7 @@
 
 #include "sql/bind/index_env.h"
 #include "sql/catalog/rights.h"
+#include "sql/expr/author.h"
 #include "sql/types/current_value.h"
 #include "sql/types/utf8.h"
 
@@ -91,17 +92,16 @@ static enum status eval_as_owner(const struct row_value *v, struct eval *ev, str
 {
     const struct func_user *caller = env->user;
     struct func_user owner = *v->owner;
+    struct acting acting;
     enum status st;
 
     owner.session = caller->session;
     owner.superuser_name = caller->superuser_name;
     owner.on_behalf = caller;
+    acting = acting_begin(env, &owner);
     env->user = &owner;
-    if (env->catalog != NULL)
-        env->catalog->act_as(env->catalog->arg, &owner);
     st = bx_eval_typed(v->value, ev, out, err);
-    if (env->catalog != NULL)
-        env->catalog->act_as(env->catalog->arg, caller);
+    acting_end(acting);
     env->user = caller;
     return st;
 }

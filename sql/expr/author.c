@@ -14,6 +14,19 @@ struct author author_of(const struct catalog *c, const struct object *o,
     return (struct author){o->owner, arena_strdup(mem, name != NULL ? name : "")};
 }
 
+struct acting acting_begin(const struct func_env *env, const struct func_user *user)
+{
+    const struct func_catalog *session = env->catalog;
+
+    return (struct acting){session, session != NULL ? session->act_as(session->arg, user) : NULL};
+}
+
+void acting_end(struct acting a)
+{
+    if (a.session != NULL)
+        (void)a.session->act_as(a.session->arg, a.outer);
+}
+
 void author_enter(struct author_scope *scope, const struct func_env *env, struct author who)
 {
     scope->user = env->user != NULL ? *env->user : (struct func_user){0};
@@ -22,12 +35,10 @@ void author_enter(struct author_scope *scope, const struct func_env *env, struct
     scope->user.superuser = false;
     scope->env = *env;
     scope->env.user = &scope->user;
-    if (env->catalog != NULL)
-        scope->outer = env->catalog->act_as(env->catalog->arg, &scope->user);
+    scope->acting = acting_begin(env, &scope->user);
 }
 
 void author_leave(const struct author_scope *scope)
 {
-    if (scope->env.catalog != NULL)
-        (void)scope->env.catalog->act_as(scope->env.catalog->arg, scope->outer);
+    acting_end(scope->acting);
 }

@@ -22,10 +22,21 @@ struct author {
 struct author author_of(const struct catalog *c, const struct object *o,
                         const struct func_user *caller, struct arena *mem);
 
+/* A change of the session's user. The user of an environment need not be the session's, so only
+ * this knows whom to go back to. A zeroed one stands for no change. */
+struct acting {
+    const struct func_catalog *session;
+    const struct func_user *outer;
+};
+
+/* Makes `user`, which is borrowed, the user of the session behind `env` until acting_end(). */
+struct acting acting_begin(const struct func_env *env, const struct func_user *user);
+void acting_end(struct acting a);
+
 struct author_scope {
     struct func_env env;
     struct func_user user;
-    const struct func_user *outer; /* the session's user before */
+    struct acting acting;
 };
 
 /* Makes scope->env a copy of `env` with the author as its user, and the session's user too. */
