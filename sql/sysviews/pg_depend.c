@@ -260,7 +260,8 @@ static void put_interleaving(const struct virtual_source *from, struct virtual_r
         put_family(from, out, object_address(o), catalog_table_by_id(c, o->schema));
     if (t == NULL)
         return;
-    if (pg_creates_key(from->catalog, from->env, t) && table_interleaving(t) != NULL && !is_type_in_ancestor(c, o))
+    if (pg_creates_key(from->catalog, from->env, t) && table_interleaving(t) != NULL &&
+        !is_type_in_ancestor(c, o))
         put(out, relation(o->id), relation(table_interleaving(t)->foreign->parent), NORMAL);
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++)
         put_family(from, out, index_owner(c, t, &t->indexes[i]), t);

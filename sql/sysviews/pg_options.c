@@ -106,8 +106,7 @@ bool pg_creates_key(const struct catalog *c, const struct func_env *env, const s
 
     for (size_t i = 0; t->has_inner && !is_in_family && i < t->n_references; i++)
         is_in_family = pg_interleaved_child(c, t, i) != NULL;
-    return is_in_family && dump_is_reading(env) &&
-           dump_includes_placement(env);
+    return is_in_family && dump_is_reading(env) && dump_includes_placement(env);
 }
 
 static void put_index_setup(const struct pg_text_source *from, struct buf *out,
@@ -184,7 +183,8 @@ static void add_placement(struct options *o, const struct object *table)
     if (pg_creates_indexes(c, o->from.env, table->table) ||
         pg_creates_key(o->from.catalog, o->from.env, table->table))
         add_setup(o, table);
-    if (pg_creates_key(o->from.catalog, o->from.env, table->table) && table_interleaving(table->table) != NULL)
+    if (pg_creates_key(o->from.catalog, o->from.env, table->table) &&
+        table_interleaving(table->table) != NULL)
         add_interleaving(o, table_interleaving(table->table));
 }
 

@@ -191,7 +191,8 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
         row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
         row[pg_class_relispartition].b = ix->parent_link != 0;
         pg_put_index_options(&row[pg_class_reloptions], from, ix,
-                             creates_indexes || (ix->primary && pg_creates_key(from->catalog, from->env, t)),
+                             creates_indexes ||
+                                 (ix->primary && pg_creates_key(from->catalog, from->env, t)),
                              out->mem);
     }
 }
