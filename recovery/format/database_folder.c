@@ -50,19 +50,25 @@ struct choice {
     const char *own; /* this cluster's id */
     struct arena *mem;
     const char *folder; /* the best so far, or NULL */
-    tstamp reach;       /* its newest time; 0 if it does not cover the time that is wanted */
+    tstamp reach;       /* see reach_of() */
     bool ambiguous;     /* several other clusters have one */
     /* The newest of the folders whose database is not known, because no manifest can be read. */
     const char *doubt;
     tstamp doubt_reach;
 };
 
+/* Returns the folder's newest time if it covers `t`. Otherwise the result is negative, and greater
+ * the nearer before `t` it can be restored, so that the error offers the best time. */
 static tstamp reach_of(const struct backup_listing *l, tstamp t, struct arena *mem)
 {
     struct backup_chain chain;
+    tstamp before = 0;
 
-    if (t != BACKUP_NEWEST && backup_chain_at(l, t, mem, &chain, NULL) != ST_OK)
-        return 0;
+    if (t != BACKUP_NEWEST && backup_chain_at(l, t, mem, &chain, NULL) != ST_OK) {
+        for (size_t i = 0; i < l->n_intervals && l->intervals[i].to < t; i++)
+            before = l->intervals[i].to;
+        return before - t;
+    }
     /* A gap before the newest backup is an error to report, not a reason to take an older one. */
     if (t == BACKUP_NEWEST && l->n_entries > 0)
         return l->entries[l->n_entries - 1].to;
@@ -177,7 +183,7 @@ static enum status add_cluster(struct choice *c, struct backup_folder folder, st
     if (c->search->cluster == NULL) {
         TRY(backup_list(&folder, c->mem, &l, err));
         if (l.n_entries > 0)
-            offer(c, c->own, 0);
+            offer(c, c->own, INT64_MIN);
     }
     folder.cluster_id = database_folder_cluster(c->folder, c->mem);
     TRY(backup_list(&folder, c->mem, &l, err));
@@ -227,6 +233,22 @@ enum status database_folder_choose(struct backup_folder *io_own,
         return err_hint(err, "Select one by its id: WITH (cluster = 'ID').");
     }
     io_own->cluster_id = c.folder;
+out:
+    return st;
+}
+
+enum status database_folder_has_name(const struct backup_folder *folder, const char *name,
+                                     struct arena *mem, bool *out, struct err *err)
+{
+    struct choice c = {.search = &(struct database_search){.name = name, .t = BACKUP_NEWEST},
+                       .mem = mem};
+    struct backup_listing l;
+    enum status st;
+
+    *out = false;
+    TRY(backup_list(folder, mem, &l, err));
+    if (l.n_entries > 0)
+        TRY(has_name(&c, folder, &l, out, err));
 out:
     return st;
 }

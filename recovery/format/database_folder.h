@@ -49,6 +49,9 @@ struct database_search {
 enum status database_folder_choose(struct backup_folder *io_own,
                                    const struct database_search *search, struct arena *mem,
                                    struct err *err) MRD_CHECKED;
+/* Tells whether the database of such a folder had this name at its newest backup. */
+enum status database_folder_has_name(const struct backup_folder *folder, const char *name,
+                                     struct arena *mem, bool *out, struct err *err) MRD_CHECKED;
 /* Finds the newest time that a folder of own->cluster_id has for any of the ids that no longer
  * count, and at which that id did. *out is BACKUP_NEWEST if there is none. */
 enum status database_folder_inherited_time(const struct backup_folder *own,

@@ -448,6 +448,34 @@ out:
     return st;
 }
 
+/* Shows the folders of the cluster's other databases that had this name, which RESTORE finds too. */
+static enum status show_namesakes(struct shown_backups *all, const struct backup_folder *own,
+                                  const char *name, const struct ancestry *of, const char *chosen,
+                                  struct err *err)
+{
+    struct backup_folder folder = *own;
+    const char **names;
+    size_t n;
+    enum status st;
+
+    TRY(backup_list_clusters(own->destination, own->cancel, &all->mem, &names, &n, err));
+    for (size_t i = 0; i < n; i++) {
+        uint32_t id = database_folder_id(names[i]);
+        bool is_shown = id != 0 && strcmp(names[i], chosen) != 0 &&
+                        strcmp(database_folder_cluster(names[i], &all->mem), own->cluster_id) == 0;
+
+        for (size_t k = 0; k < of->n; k++)
+            is_shown &= of->ids[k] != id;
+        folder.cluster_id = names[i];
+        if (is_shown)
+            TRY(database_folder_has_name(&folder, name, &all->mem, &is_shown, err));
+        if (is_shown)
+            TRY(show_folder(all, names[i], TSTAMP_MAX, err));
+    }
+out:
+    return st;
+}
+
 /* The past of a database includes the databases and the cluster that it was restored from. */
 static enum status show_database(struct session *s, const struct backup_stmt *t,
                                  struct shown_backups *all, struct err *err)
@@ -463,11 +491,14 @@ static enum status show_database(struct session *s, const struct backup_stmt *t,
 
     if (backup_stmt_option(t, "cluster") == NULL &&
         (st == ST_OK || strcmp(why.sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0)) {
-        (void)backup_stmt_ancestry(s, t, &ancestry);
+        const char *name = backup_stmt_ancestry(s, t, &ancestry);
+
         TRY(backups_own_folder(s->db->opts.backups, t->destination.name, &s->cancel, &all->mem,
                                &own, err));
         if (s->db->restore != NULL)
             TRY(cluster_restore_status(s->db->restore, &how, &all->mem, &former, err));
+        if (session_has_role(s, ROLES_BACKUP_CLUSTER_ID))
+            TRY(show_namesakes(all, &own, name, &ancestry, newest, err));
         if (former.source[0] != '\0' && strcmp(former.source, own.cluster_id) != 0)
             TRY(show_ancestry(all, &ancestry, former.source, former.restored_to, newest, err));
         TRY(show_ancestry(all, &ancestry, own.cluster_id, TSTAMP_MAX, newest, err));
