@@ -36,7 +36,8 @@ static struct uses all_sources(const struct catalog *c, const struct object *o)
 
 static bool is_refusal(const struct err *why)
 {
-    return why != NULL && strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0;
+    return why != NULL && (strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0 ||
+                           strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0);
 }
 
 /* The error of a function is kept until it is called. */
@@ -55,6 +56,9 @@ static bool query_is_refused(const struct bind_options *opts, const struct selec
     }
     return false;
 }
+
+/* A few short definitions can expand to fill any memory, and the dump would wait for each. */
+enum { BINDING_BYTES_MAX = 16 << 20 };
 
 /* The query is bound as REFRESH binds it, also with the dump's row_security. */
 static bool owner_is_refused(const struct catalog *c, const struct func_env *env,
@@ -75,9 +79,10 @@ static bool owner_is_refused(const struct catalog *c, const struct func_env *env
         return false;
     as_owner.user = &owner;
     as_owner.defers_calls = true;
-    arena_init(&mem, memory_statement_limit());
+    arena_init(&mem, BINDING_BYTES_MAX);
     refused = kept_query_parse(o->table->query, &mem, &select, &why) == ST_OK &&
               query_is_refused(&opts, select);
+    refused |= mem.used > mem.budget;
     arena_fini(&mem);
     return refused;
 }
