@@ -57,10 +57,12 @@ static enum status finish(const char *open, const char *close, enum sql_type t, 
     buf_put(&text, open, strlen(open));
     buf_put(&text, s->ptr, s->len);
     buf_put(&text, close, strlen(close));
-    if (t == TYPE_JSONB)
+    if (t == TYPE_JSONB) {
         TRY(json_normalize(buf_bytes(&text), env, mem, &d.s, err));
-    else
+    } else {
+        TRY(json_check_depth(buf_bytes(&text), err));
         d.s = arena_copy(mem, buf_bytes(&text));
+    }
     *out = d;
 out:
     buf_fini(&text);

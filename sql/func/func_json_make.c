@@ -136,10 +136,12 @@ enum status json_put_made(enum sql_type t, const struct func_env *env, struct bu
     enum status st = ST_OK;
 
     TRY(limit_value(env, mem, made_take->len, err));
-    if (t == TYPE_JSONB)
+    if (t == TYPE_JSONB) {
         TRY(json_normalize(buf_bytes(made_take), env, mem, &d.s, err));
-    else
+    } else {
+        TRY(json_check_depth(buf_bytes(made_take), err));
         d.s = arena_copy(mem, buf_bytes(made_take));
+    }
     *out = d;
 out:
     buf_fini(made_take);

@@ -803,6 +803,13 @@ static enum status path_first(enum manner how, FUNC_ARGS)
     return c.w.st;
 }
 
+static enum status path_query_array(enum manner how, FUNC_ARGS)
+{
+    enum status st = path_query(how, env, args, n, mem, out, err);
+
+    return st == ST_OK && !out->null ? json_check_depth(out->s, err) : st;
+}
+
 #define CALL(fname, of, how)                         \
     enum status fname(FUNC_ARGS)                     \
     {                                                \
@@ -819,6 +826,8 @@ static CALL(query_first, path_first, TOLD)
 static CALL(query_first_tz, path_first, ZONED)
 CALL(func_jsonpath_query, path_query, TOLD)
 CALL(func_jsonpath_query_tz, path_query, ZONED)
+static CALL(query_array, path_query_array, TOLD)
+static CALL(query_array_tz, path_query_array, ZONED)
 /* clang-format on */
 
 #define OP(sign, fn)                                                                         \
@@ -827,7 +836,7 @@ CALL(func_jsonpath_query_tz, path_query, ZONED)
         .call = fn                                                                           \
     }
 
-        static const struct func opers[] = {OP("@?", exists_quiet), OP("@@", match_quiet)};
+            static const struct func opers[] = {OP("@?", exists_quiet), OP("@@", match_quiet)};
 
 const struct func_table oper_jsonpath_table = {opers, sizeof opers / sizeof opers[0]};
 
@@ -845,7 +854,7 @@ const struct func_table oper_jsonpath_table = {opers, sizeof opers / sizeof oper
 static const struct func table[] = {
     BOTH("jsonb_path_exists", BOOL, exists_told),
     BOTH("jsonb_path_match", BOOL, match_told),
-    BOTH("jsonb_path_query_array", JSONB, func_jsonpath_query),
+    BOTH("jsonb_path_query_array", JSONB, query_array),
     BOTH("jsonb_path_query_first", JSONB, query_first),
 };
 

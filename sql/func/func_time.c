@@ -1,5 +1,6 @@
 /* Functions that make dates, times and intervals, or turn one into another; func_extract.c has those that take them apart. */
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "sql/func/func_int.h"
@@ -331,6 +332,9 @@ static enum status move_zone(const struct func_env *env, const struct zone *zone
     if (d->type == TYPE_TIMETZ) {
         int32_t zone_s = zone_offset(zone, env->txn_us);
 
+        if (abs(zone_s) >= TIMETZ_ZONE_LIMIT_S) /* no input accepts it, so no dump would load */
+            return err_set(err, ST_REJECT, SQLSTATE_INVALID_TIME_ZONE_DISPLACEMENT_VALUE,
+                           "time zone displacement out of range");
         us = d->tz.us + (zone_s - d->tz.zone_s) * US_PER_SECOND;
         us = (us % US_PER_DAY + US_PER_DAY) % US_PER_DAY;
         *out = (struct datum){.type = TYPE_TIMETZ, .tz = {us, zone_s}};

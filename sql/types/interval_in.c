@@ -133,7 +133,7 @@ static bool take_int64(char **io_s, int64_t *out)
 }
 
 /* 12:30, 12:30:15.5; with the fields MINUTE TO SECOND, 12:30 is that. */
-static enum status read_time(struct reading *r, char *s, int64_t *out_us)
+static enum status read_time(struct reading *r, char *s, int sign, int64_t *out_us)
 {
     int64_t h, m, sec = 0;
     double part = 0;
@@ -160,9 +160,10 @@ static enum status read_time(struct reading *r, char *s, int64_t *out_us)
         h = 0;
     }
     if (h < 0 || m < 0 || m > 59 || sec < 0 || sec > 60 ||
-        __builtin_mul_overflow(h, US_PER_HOUR, &h) ||
+        __builtin_mul_overflow(h, sign * US_PER_HOUR, &h) ||
         __builtin_add_overflow(
-            h, m * US_PER_MINUTE + sec * US_PER_SECOND + (int64_t)rint(part * 1e6), out_us))
+            h, sign * (m * US_PER_MINUTE + sec * US_PER_SECOND + (int64_t)rint(part * 1e6)),
+            out_us))
         return out_of_range(r);
     return ST_OK;
 }
@@ -230,9 +231,9 @@ static enum status read_clock(struct reading *r, char *s)
     int64_t us = 0;
     bool negative = *s == '-';
 
-    if (read_time(r, s + (negative || *s == '+'), &us) != ST_OK)
+    if (read_time(r, s + (negative || *s == '+'), negative ? -1 : 1, &us) != ST_OK)
         return *s == '-' || *s == '+' ? malformed(r) : ST_REJECT; /* a signed time has no ranges */
-    if (__builtin_add_overflow(r->span.us, negative ? -us : us, &r->span.us))
+    if (__builtin_add_overflow(r->span.us, us, &r->span.us))
         return out_of_range(r);
     r->unit = UNIT_DAY; /* '1 02:03': what stands before a time is days */
     return mark(r, HAS_TIME);

@@ -24,6 +24,8 @@ enum { JSON_DEPTH_MAX = 1000 };
 
 /* Checks; 22P02, 54001 if it is nested deeper. */
 enum status json_check(struct bytes text, struct err *err) MRD_CHECKED;
+/* The same for valid text that was built from other values, which can only be nested too deeply. */
+enum status json_check_depth(struct bytes text, struct err *err) MRD_CHECKED;
 /* The text of the jsonb; env: NULL for a plain one. Also 22P05: no text has a \u0000; 22003; 53200 and 54000 where numbers
  * grow by it. */
 enum status json_normalize(struct bytes text, const struct func_env *env, struct arena *mem,

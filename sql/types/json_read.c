@@ -317,6 +317,11 @@ enum status json_check(struct bytes text, struct err *err)
     return read_all(&r);
 }
 
+enum status json_check_depth(struct bytes text, struct err *err)
+{
+    return text.len > 2 * (size_t)JSON_DEPTH_MAX ? json_check(text, err) : ST_OK;
+}
+
 enum status json_normalize(struct bytes text, const struct func_env *env, struct arena *mem,
                            struct bytes *out, struct err *err)
 {

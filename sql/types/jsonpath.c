@@ -781,6 +781,7 @@ struct printer {
     struct buf *text;
     enum status st; /* of the first failure; the text is incomplete then */
     struct err *err;
+    unsigned depth; /* of the left operands that are being printed */
 };
 
 static void put_str(struct printer *out, const char *s)
@@ -817,9 +818,17 @@ static void put_operand(struct printer *out, const struct jsonpath *p, const str
     put(out, of, priority(of) <= priority(p));
 }
 
+/* PostgreSQL puts each link of a chain such as a + b + c into brackets. Those of a long chain would
+ * be nested too deeply to be read again, and it means the same without them. */
 static void put_binary(struct printer *out, const struct jsonpath *p)
 {
-    put_operand(out, p, p->left);
+    enum { BRACKETED_LINKS_MAX = 100 };
+
+    if (++out->depth > BRACKETED_LINKS_MAX && priority(p->left) == priority(p))
+        put(out, p->left, false);
+    else
+        put_operand(out, p, p->left);
+    out->depth--;
     put_str(out, " ");
     put_str(out, words[p->kind]);
     put_str(out, " ");
@@ -957,7 +966,12 @@ static void put_step(struct printer *out, const struct jsonpath *p, bool behind,
                   (p->kind >= JSONPATH_EQUAL && p->kind <= JSONPATH_LIKE_REGEX) ||
                   p->kind == JSONPATH_AND || p->kind == JSONPATH_OR;
 
-    if (binary) {
+    if (p->next != NULL && (binary || p->kind == JSONPATH_NOT || p->kind == JSONPATH_IS_UNKNOWN)) {
+        struct jsonpath alone = *p; /* its accessors apply to all of it */
+
+        alone.next = NULL;
+        put_around(out, "(", &alone, ")");
+    } else if (binary) {
         put_str(out, brackets ? "(" : "");
         if (unary) {
             put_str(out, words[p->kind]);
@@ -987,7 +1001,7 @@ static void put(struct printer *out, const struct jsonpath *p, bool brackets)
 
 enum status jsonpath_print(bool strict, const struct jsonpath *p, struct buf *out, struct err *err)
 {
-    struct printer printer = {out, ST_OK, err};
+    struct printer printer = {out, ST_OK, err, 0};
 
     put_str(&printer, strict ? "strict " : "");
     put(&printer, p, true);

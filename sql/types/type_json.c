@@ -57,7 +57,8 @@ static enum status jsonpath_in(const struct type_input *in, struct datum *out, s
     if (st == ST_OK)
         out->s = arena_copy(in->mem, buf_bytes(&text));
     buf_fini(&text);
-    return st;
+    /* Every use and every dump reads this text, which may have more brackets than the given one. */
+    return st == ST_OK ? jsonpath_parse(out->s, in->mem, &strict, &path, err) : st;
 }
 
 /* It has no order for users; what compares bytes inside (a row with itself) may. */
