@@ -534,7 +534,7 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
     for (size_t i = 0; st == ST_OK && i <= c->catalog->n_objects; i++) {
         struct object o = owned_object(c, i);
         const struct object *now;
-        bool mentioned = false;
+        bool mentioned = false, revoked = false;
         struct list l;
         /* A database stays with its owner, and so does what that has granted. */
         uint32_t kept = o.kind == OBJECT_DATABASE ? o.owner : 0;
@@ -550,9 +550,13 @@ static enum status drop_rights(struct change *c, const uint32_t *roles, size_t n
         for (struct acl_item *a = l.items; a < l.items + l.n; a++) {
             if (((a->grantee != kept && is_one_of(roles, n, a->grantee)) ||
                  (a->grantor != kept && is_one_of(roles, n, a->grantor))) &&
-                may_revoke(c, &o, a))
+                may_revoke(c, &o, a)) {
                 a->rights = 0;
+                revoked = true;
+            }
         }
+        if (!revoked) /* a write would lock an object of another role, even its database */
+            continue;
         forget_empty(&l);
         st = put_list(c, o.table != NULL ? &o : now, &l, err); /* it finds a table's latest copy */
     }
