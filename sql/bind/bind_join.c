@@ -62,14 +62,17 @@ static enum status merge_column(struct binder *b, struct block *k, const struct 
         out->value->list.items = arena_alloc(b->mem, sizeof pair);
         memcpy(out->value->list.items, pair, sizeof pair);
         out->value->list.n = 2;
+        out->value->decl = decl_common(pair, 2);
     } else {
         /* Of an inner join either: the one that needs no cast. */
         bool right = item->join.join == JOIN_RIGHT ||
                      (item->join.join != JOIN_LEFT && pair[0] != l->value && pair[1] == r->value);
 
         out->value = ARENA_COPY(b->mem, right ? pair[1] : pair[0], 1, 0);
+        /* As in PostgreSQL, it keeps the collation of its side, but only a domain that both have. */
+        if (decl_common(pair, 2).domain == 0)
+            out->value->decl = (struct type_decl){.collation = out->value->decl.collation};
     }
-    out->value->decl = decl_common(pair, 2);
 out:
     return st;
 }

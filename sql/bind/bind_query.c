@@ -632,10 +632,12 @@ enum status retype_output(struct binder *b, struct query *q, size_t i, enum sql_
         TRY(retype_output(b, q->left, i, type, err));
         TRY(retype_output(b, q->right, i, type, err));
     }
+    /* As in a written cast, a name keeps the collation that its old type implies. */
+    q->out_vars[i]->decl = (struct type_decl){
+        .collation =
+            type_is_collatable(type) ? collation_of_all(&q->out_vars[i], 1) : COLLATION_NONE};
     q->out_vars[i]->type = type;
     q->out_vars[i]->typmod = -1;
-    q->out_vars[i]->decl = (struct type_decl){
-        .collation = type_is_collatable(type) ? q->out_vars[i]->decl.collation : COLLATION_NONE};
 out:
     return st;
 }

@@ -77,8 +77,11 @@ static const char *table_name(void *arg, const struct bx *var)
     for (size_t i = 0; s != NULL && i < s->q->n_rtes; i++) {
         const struct rte *r = s->q->rtes[i];
 
-        if (var->var.slot >= r->slot && var->var.slot < r->slot + r->n_columns)
-            return s->names[i];
+        if (var->var.slot < r->slot || var->var.slot >= r->slot + r->n_columns)
+            continue;
+        /* A column that USING has merged may lack the domain that this name would give it. */
+        p->failed |= var->decl.domain == 0 && r->decls[var->var.slot - r->slot].domain != 0;
+        return s->names[i];
     }
     p->failed |= var->var.level > 0 && var->var.table == NULL; /* an outer query's aggregate */
     return var->var.table;
