@@ -135,11 +135,14 @@ static void print_cast_to(struct printer *p, const struct bx *e, const struct bx
     put_type(p, type, typmod);
 }
 
+static bool is_cast_to_record(const struct bx *e)
+{
+    return e->kind == BX_CAST && type_is_record(e->type) && type_user_id(e->type) == 0;
+}
+
 static void print_cast(struct printer *p, const struct bx *e, bool implicit)
 {
-    bool to_record = type_is_record(e->type) && type_user_id(e->type) == 0;
-
-    if (!to_record && (e->cast.context == CAST_EXPLICIT || implicit))
+    if (!is_cast_to_record(e) && (e->cast.context == CAST_EXPLICIT || implicit))
         print_cast_to(p, e, e->cast.arg, e->type, e->cast.arg->type == e->type ? e->typmod : -1);
     else
         print_inside(p, e->cast.arg, e, false);
@@ -206,11 +209,35 @@ static void put_sign(struct printer *p, enum sql_type left, const char *sign)
     buf_printf(p->text.buf, "\"%s\"", sign);
 }
 
+static const struct bx *without_record_casts(const struct bx *e)
+{
+    while (is_cast_to_record(e))
+        e = e->cast.arg;
+    return e;
+}
+
+/* Returns whether it is printed as ROW(...) without a cast. */
+static bool is_bare_row(const struct bx *e)
+{
+    e = without_record_casts(e);
+    return e->kind == BX_FUNC && func_makes_row(e->func.func) && e->func.args[1]->konst.null &&
+           !(type_is_composite(e->type) && e->func.worded);
+}
+
+/* Ends the left operand of a comparison. Without a cast, ROW(...) would be compared field by field,
+ * which treats NULL differently than the comparison of records does. */
+static void keep_whole(struct printer *p, const struct bx *left)
+{
+    put(p, is_bare_row(left) ? "::record" : "");
+}
+
 static void print_binary(struct printer *p, const struct bx *e, const struct bx *left,
                          const char *sign, const struct bx *right)
 {
     open(p);
     print_inside(p, bx_shown_operand(left), e, true);
+    if (is_bare_row(right) || without_record_casts(right)->kind == BX_SUBQUERY)
+        keep_whole(p, left);
     put(p, " ");
     put_sign(p, left->type, sign);
     put(p, " ");
@@ -506,6 +533,7 @@ static void print_in(struct printer *p, const struct bx *e)
     print_inside(p, arg, e, true);
     /* IN cannot name the schema of an extension's operator. */
     if (!in_list_is_like_array(e) && arg->type != TYPE_CITEXT) {
+        keep_whole(p, arg);
         put(p, e->in.negated ? " NOT IN (" : " IN (");
         print_list(p, e->in.items, e->in.n);
         put(p, ")");
@@ -633,6 +661,8 @@ static void print_subquery(struct printer *p, const struct bx *e)
     for (size_t i = 0; i < s->n_left; i++) {
         put(p, i > 0 ? ", " : "");
         print(p, bx_shown_operand(s->left[i]), true);
+        if (!row)
+            keep_whole(p, s->left[i]);
     }
     put(p, row ? ")" : "");
     if (s->n_left > 0 && strcmp(s->cmp[0]->name, "=") == 0 && s->kind != SUBQUERY_ALL &&
