@@ -10,6 +10,7 @@
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
 #include "sql/expr/expr_rule.h"
+#include "sql/func/func_array.h"
 #include "sql/func/func_record.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
@@ -299,12 +300,22 @@ static void print_from(struct printer *p, const struct from_item *item, const st
 
 /* SELECT */
 
+/* A set operation casts ARRAY[...] as a whole, but a written cast would be applied to each item.
+ * So that cast is left out, as in PostgreSQL, and the text is printed the same once it is loaded. */
+static const struct bx *shown_target(const struct bx *e)
+{
+    const bool is_implied = e->kind == BX_CAST && e->cast.context != CAST_EXPLICIT;
+    const struct bx *arg = is_implied ? e->cast.arg : e;
+
+    return arg->kind == BX_FUNC && arg->func.func == &func_array_of ? arg : e;
+}
+
 /* named: others know the columns by their names, also where nobody has given them one. */
 static void print_targets(struct printer *p, const struct query *q, const struct column *names,
                           bool named)
 {
     for (size_t i = 0; i < q->n_visible; i++) {
-        const struct bx *e = q->targets[i];
+        const struct bx *e = shown_target(q->targets[i]);
         const char *name = names != NULL ? names[i].name : q->names[i];
         const char *own = e->kind == BX_VAR ? e->var.name : named ? NULL : "?column?";
 
