@@ -32,6 +32,10 @@ enum status sql_parse_kept(const char *text, struct arena *mem, struct stmt_list
 enum status sql_parse_kept_expr(const char *text, struct arena *mem, struct expr **out,
                                 struct err *err) MRD_CHECKED;
 
+/* Returns whether the name is that of COALESCE, GREATEST, LEAST or NULLIF. These are kinds of their
+ * own, because their arguments are not evaluated like those of a function. */
+bool sql_is_conditional_form(const char *name, enum expr_kind *out);
+
 /* 42704 unknown type, 22023 bad modifier, 0A000 sets; with the name's position. */
 enum status type_name_resolve(const struct type_name *name, enum sql_type *out_type,
                               int32_t *out_typmod, struct err *err) MRD_CHECKED;

@@ -481,35 +481,34 @@ struct expr *expr_collate(struct parser *p, struct expr *arg, struct qual_name c
 
 /* ---- functions ---- */
 
-/* Functions whose arguments are not evaluated like others' are kinds of their own. */
-static bool special_func(struct parser *p, const struct ident *name, struct expr_list args,
-                         const struct token *end, enum expr_kind *out)
+bool sql_is_conditional_form(const char *name, enum expr_kind *out)
 {
-    if (strcmp(name->name, "coalesce") == 0)
+    if (strcmp(name, "coalesce") == 0)
         *out = EXPR_COALESCE;
-    else if (strcmp(name->name, "greatest") == 0)
+    else if (strcmp(name, "greatest") == 0)
         *out = EXPR_GREATEST;
-    else if (strcmp(name->name, "least") == 0)
+    else if (strcmp(name, "least") == 0)
         *out = EXPR_LEAST;
-    else if (strcmp(name->name, "nullif") == 0)
+    else if (strcmp(name, "nullif") == 0)
         *out = EXPR_NULLIF;
     else
         return false;
-    if (args.n == 0 || (*out == EXPR_NULLIF && args.n != 2))
-        parser_syntax_error(p, end);
     return true;
 }
 
-struct expr *expr_func(struct parser *p, struct ident_list name, struct expr_list args,
+struct expr *expr_func(struct parser *p, struct call_name name, struct expr_list args,
                        struct token end)
 {
     enum expr_kind kind;
     struct qual_name q;
     struct expr *e;
 
-    if (name.n == 1 && special_func(p, &name.items[0], args, &end, &kind))
-        return expr_of_list(p, kind, args, name.items[0].pos);
-    q = qual_of(p, name);
+    if (name.is_word && sql_is_conditional_form(name.parts.items[0].name, &kind)) {
+        if (args.n == 0 || (kind == EXPR_NULLIF && args.n != 2))
+            parser_syntax_error(p, &end);
+        return expr_of_list(p, kind, args, name.parts.items[0].pos);
+    }
+    q = qual_of(p, name.parts);
     e = expr_new(p, EXPR_FUNC, q.pos);
     e->func.schema = q.schema;
     e->func.name = q.name;

@@ -343,12 +343,14 @@ literal(A) ::= FALSE(T). { A = expr_bool(p, false, T.pos); }
 literal(A) ::= NULL(T). { A = expr_null(p, T.pos); }
 literal(A) ::= func_name(N) SCONST(T). {
     A = expr_cast(p, expr_string(p, T.str, T.pos),
-                  type_generic(p, N, (struct expr_list){NULL, 0}), N.items[0].pos);
+                  type_generic(p, N.parts, (struct expr_list){NULL, 0}), N.parts.items[0].pos);
 }
 literal(A) ::= func_name(N) LP exprs(M) opt_order_by(O) RP SCONST(T). {
     if (O.n > 0) /* there only to read as a call does up to here */
-        parser_fail(p, SQLSTATE_SYNTAX_ERROR, N.items[0].pos, "type modifier cannot have ORDER BY");
-    A = expr_cast(p, expr_string(p, T.str, T.pos), type_generic(p, N, M), N.items[0].pos);
+        parser_fail(p, SQLSTATE_SYNTAX_ERROR, N.parts.items[0].pos,
+                    "type modifier cannot have ORDER BY");
+    A = expr_cast(p, expr_string(p, T.str, T.pos), type_generic(p, N.parts, M),
+                  N.parts.items[0].pos);
 }
 literal(A) ::= special_type(N) SCONST(T). { A = expr_cast(p, expr_string(p, T.str, T.pos), N, N->pos); }
 literal(A) ::= special_type(N) SCONST(T) interval_range(R). {
@@ -383,11 +385,13 @@ opt_else(A) ::= ELSE expr(X). { A = X; }
 
 /* These can name a function but not a column. The other such keywords fall back to ID. */
 %token_class func_keyword CROSS|FULL|INNER|IS|ISNULL|JOIN|LIKE|NATURAL|NOTNULL|OUTER|SIMILAR|TABLESAMPLE.
-%type func_name {struct ident_list}
-func_name(A) ::= ID(T). { A = one_ident(p, ident_of(T)); }
-func_name(A) ::= DOUBLE(T). { A = one_ident(p, ident_of(T)); }
-func_name(A) ::= func_keyword(T). { A = one_ident(p, ident_of(T)); }
-func_name(A) ::= qdotted(A).
+%type func_name {struct call_name}
+func_name(A) ::= ID(T). {
+    A = (struct call_name){one_ident(p, ident_of(T)), p->text.ptr[T.end - 1] != '"'};
+}
+func_name(A) ::= DOUBLE(T). { A = (struct call_name){one_ident(p, ident_of(T)), true}; }
+func_name(A) ::= func_keyword(T). { A = (struct call_name){one_ident(p, ident_of(T)), true}; }
+func_name(A) ::= qdotted(N). { A = (struct call_name){N, false}; }
 
 %type func {struct expr *}
 func(A) ::= call(F) opt_within(W) opt_filter(C) opt_over(O). {

@@ -228,8 +228,12 @@ void attribute_word(struct parser *p, struct token word);
 
 struct expr *expr_field(struct parser *p, struct expr *arg, const char *name, int pos);
 struct expr *expr_collate(struct parser *p, struct expr *arg, struct qual_name collation, int pos);
+struct call_name {
+    struct ident_list parts;
+    bool is_word; /* It has neither quotes nor a schema, so it may be a keyword. */
+};
 /* name(args); COALESCE and its like become their own kinds. `end` is the closing parenthesis. */
-struct expr *expr_func(struct parser *p, struct ident_list name, struct expr_list args,
+struct expr *expr_func(struct parser *p, struct call_name name, struct expr_list args,
                        struct token end);
 struct expr *expr_func_form(struct parser *p, const char *name, enum func_form form,
                             struct expr_list args, int pos);
