@@ -1,8 +1,10 @@
 /* CREATE SCHEMA, ALTER SCHEMA. What stands in one knows its id. */
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_restate.h"
+#include "sql/parse/parse.h"
 #include "sql/reject.h"
 
 struct object ddl_public_schema(void)
@@ -43,12 +45,16 @@ enum status ddl_create_schema(struct change *c, const void *stmt, struct err *er
     const struct object *owner;
     enum status st = ST_OK;
 
-    if (s->if_not_exists && catalog_schema(c->catalog, s->name.name) != 0) {
+    if (schema_is_named_by_role(s)) {
+        TRY(ddl_find_role(c, s->owner, &owner, err));
+        o.name = shared_role_shown(c->catalog, c->func_env.user, owner->id, c->mem);
+    }
+    if (s->if_not_exists && catalog_schema(c->catalog, o.name) != 0) {
         ddl_notice(c->env, SQLSTATE_DUPLICATE_SCHEMA, "NOTICE",
-                   "schema \"%s\" already exists, skipping", s->name.name);
+                   "schema \"%s\" already exists, skipping", o.name);
         return ST_OK;
     }
-    TRY(check_name(c, s->name.name, err));
+    TRY(check_name(c, o.name, err));
     if (s->owner != NULL) {
         TRY(ddl_find_role(c, s->owner, &owner, err));
         TRY(ddl_check_member(c, owner, err));

@@ -36,6 +36,10 @@ enum status sql_parse_kept_expr(const char *text, struct arena *mem, struct expr
  * own, because their arguments are not evaluated like those of a function. */
 bool sql_is_conditional_form(const char *name, enum expr_kind *out);
 
+/* Returns whether the statement is CREATE SCHEMA AUTHORIZATION CURRENT_USER or the like. The schema
+ * gets the name of that role, which the parser cannot know. */
+bool schema_is_named_by_role(const struct schema_stmt *s);
+
 /* 42704 unknown type, 22023 bad modifier, 0A000 sets; with the name's position. */
 enum status type_name_resolve(const struct type_name *name, enum sql_type *out_type,
                               int32_t *out_typmod, struct err *err) MRD_CHECKED;

@@ -108,9 +108,9 @@ schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) colid(N) AUTHORIZATION owner_ro
     A = schema_new(p, N, E != 0);
     A->schema->owner = role_copy(p, O);
 }
-schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) AUTHORIZATION colid(N). {
-    A = schema_new(p, N, E != 0);
-    A->schema->owner = role_copy(p, (struct role_name){ROLE_NAMED, N.name, N.pos});
+schema(A) ::= CREATE SCHEMA opt_if_not_exists(E) AUTHORIZATION owner_role(O). {
+    A = schema_new(p, (struct ident){O.name, O.pos}, E != 0);
+    A->schema->owner = role_copy(p, O);
 }
 schema(A) ::= schema(A) schema_element(E). { schema_add(p, A->schema, E); }
 %type schema_element {struct stmt *}

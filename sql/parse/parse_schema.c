@@ -27,3 +27,8 @@ void schema_add(struct parser *p, struct schema_stmt *s, struct stmt *element)
     s->elements = vec_grow(p, s->elements, s->n_elements, sizeof *s->elements);
     s->elements[s->n_elements++] = element;
 }
+
+bool schema_is_named_by_role(const struct schema_stmt *s)
+{
+    return s->owner != NULL && s->owner->word != ROLE_NAMED && s->owner->pos == s->name.pos;
+}

@@ -9,6 +9,7 @@
 #include "sql/parse/ast_publication.h"
 #include "sql/parse/deparse.h"
 #include "sql/parse/option_value.h"
+#include "sql/parse/parse.h"
 #include "sql/parse/stmt_kinds.h"
 #include "sql/services/objectives/objective_setting.h"
 #include "sql/services/quota/quota_setting.h"
@@ -68,6 +69,8 @@ static void put_subjects(struct content *c, const struct stmt *stmt)
     for (size_t i = 0; i < all.n; i++) {
         if (all.names != NULL)
             put_object(c, all.names[i].schema, all.names[i].name);
+        else if (stmt->kind == STMT_CREATE_SCHEMA && schema_is_named_by_role(stmt->schema))
+            put_object(c, NULL, role_text(c, stmt->schema->owner));
         else
             put_object(c, NULL, all.plain_names[i].name);
     }

@@ -496,6 +496,13 @@ void session_audit_change(const struct session *s, const struct stmt *stmt)
     case STMT_ROLE:
         say_roles(s, stmt);
         break;
+    case STMT_CREATE_SCHEMA:
+        if (schema_is_named_by_role(stmt->schema))
+            say_change(s, stmt, &(struct qual_name){.name = role_text(s, stmt->schema->owner)},
+                       NULL);
+        else
+            say_subjects(s, stmt);
+        break;
     case STMT_TRUNCATE:
         say_subjects(s, stmt);
         audit_truncated(s, stmt);
