@@ -357,6 +357,8 @@ static enum status find_held(struct session *s, const struct func_claim *q, uint
     else
         TRY(find_relation(s, q, mem, &o, &system, err));
     *out = held_on(s, role, &o);
+    if (system != NULL && virtual_pg_is_secret(system) && !roles_is_superuser(s->who.by, role))
+        out->rights = 0;
     if (q->on == CLAIM_TYPE || fixed != NULL)
         out->askable = fixed != NULL ? fixed->right : RIGHT_USAGE;
     if (q->on == CLAIM_COLUMN || q->on == CLAIM_ANY_COLUMN)

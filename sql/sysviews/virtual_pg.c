@@ -65,6 +65,17 @@ const struct virtual_table *virtual_pg_by_oid(int64_t oid)
     return t == NULL ? NULL : &t->table;
 }
 
+bool virtual_pg_is_secret(const struct virtual_table *t)
+{
+    static const char *const names[] = {"pg_authid", "pg_shadow", "pg_hba_file_rules",
+                                        "pg_ident_file_mappings"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(t->name, names[i]) == 0)
+            return true;
+    return false;
+}
+
 uint32_t virtual_pg_oid(const char *schema, const char *name)
 {
     const struct pg_table *t = find(schema, name, 0);

@@ -16,6 +16,8 @@ const struct virtual_table *virtual_pg_find(const char *schema, const char *name
 /* The same by its oid, and the oid by its name; 0: there is none. */
 const struct virtual_table *virtual_pg_by_oid(int64_t oid);
 uint32_t virtual_pg_oid(const char *schema, const char *name);
+/* Returns whether only superusers may read the table. */
+bool virtual_pg_is_secret(const struct virtual_table *t);
 /* The row type of such a table by its name, and the reverse; 0 and NULL: there is none. */
 uint32_t virtual_pg_row_type(const char *schema, const char *name);
 const struct virtual_table *virtual_pg_by_row_type(int64_t oid);
