@@ -451,6 +451,11 @@ struct bind_literal {
     const char *text; /* says the same to everybody; of an enum the code */
     struct bind_literal *next;
 };
+/* An expression that is stored as another one: see split_literal.h. */
+struct bind_split {
+    const struct expr *at, *parts;
+    const struct bind_split *next;
+};
 /* Does a literal of this type name objects? */
 bool bind_literal_names(enum sql_type type);
 /* A type or a function of the users', which may be called otherwise by then. */
@@ -490,6 +495,7 @@ struct bind_uses {
     struct bind_use *items;
     size_t n;
     struct bind_literal *literals;
+    const struct bind_split *splits;
     struct bind_type_use *types;
     struct bind_field_use *fields;
     struct bind_calls_use *calls;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/split_literal.h"
 #include "sql/reject.h"
 
 bool compares_rows(const struct expr *e)
@@ -215,13 +216,18 @@ out:
 enum status bind_row(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                      struct err *err)
 {
+    const struct bind_literal *before = b->opts->uses != NULL ? b->opts->uses->literals : NULL;
+    enum status st;
+
     switch ((int)e->kind) {
     case EXPR_OP:
         return bind_row_op(b, k, e, out, err);
     case EXPR_BETWEEN:
-        return bind_row_between(b, k, e, out, err);
+        st = bind_row_between(b, k, e, out, err);
+        return st == ST_OK ? split_check_row(b, e->between.arg, before, err) : st;
     case EXPR_IN:
-        return bind_row_in(b, k, e, out, err);
+        st = bind_row_in(b, k, e, out, err);
+        return st == ST_OK ? split_check_row(b, e->in.arg, before, err) : st;
     case EXPR_TEST:
         return bind_row_test(b, k, e, out, err);
     }

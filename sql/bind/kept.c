@@ -73,6 +73,8 @@ void kept_settle(const struct bind_uses *uses, struct arena *mem)
             .depth = 2,
             .cast = {text, type_by_id(type_user_id(l->type), type_is_array(l->type), mem)}};
     }
+    for (const struct bind_split *s = uses->splits; s != NULL; s = s->next)
+        *own(s->at) = *s->parts;
 }
 
 enum status kept_copy(const struct expr *e, struct arena *mem, struct expr **out, struct err *err)
