@@ -12,6 +12,7 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/parse/find_word.h"
@@ -362,11 +363,32 @@ static void warn_of_oids(const struct restore_check *c, const struct object *o)
     }
 }
 
-/* Returns a column whose values may name a relation, or NULL. */
-static const struct column *regclass_column(const struct table *t)
+static bool is_or_lists(const struct column *k, enum sql_type type)
 {
+    return k->type == type || k->type == type_array_of(type);
+}
+
+static bool may_name_table(const struct column *k)
+{
+    return is_or_lists(k, TYPE_REGCLASS) || is_or_lists(k, TYPE_REGTYPE);
+}
+
+/* Roles and operators keep their OIDs in a restore. */
+static bool may_name_object(const struct column *k)
+{
+    return bind_literal_names(k->type) && !is_or_lists(k, TYPE_REGROLE) &&
+           !is_or_lists(k, TYPE_REGOPER) && !is_or_lists(k, TYPE_REGOPERATOR);
+}
+
+/* Returns a column whose values, or their fields, may name a restored object; or NULL. */
+static const struct column *naming_column(const struct restore_check *c, const struct table *t)
+{
+    const struct restore_spec *r = c->request;
+    bool (*may_name)(const struct column *) =
+        r->n_schemas > 0 || r->n_objects > 0 || r->dependents ? may_name_object : may_name_table;
+
     for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
-        if (!k->hidden && (k->type == TYPE_REGCLASS || k->type == type_array_of(TYPE_REGCLASS)))
+        if (!k->hidden && (may_name(k) || row_type_contains(c->now, k->type, may_name)))
             return k;
     }
     return NULL;
@@ -379,14 +401,15 @@ static void warn_of_outside_oids(const struct restore_check *c)
 
     for (size_t i = 0; c->request->same_cluster && i < c->now->n_tables; i++) {
         const struct table *t = c->now->tables[i];
+        const struct column *k = naming_column(c, t);
 
-        if (regclass_column(t) == NULL || t->partition_of != 0 ||
-            catalog_table_by_id(then, t->id) == NULL || restore_spec_has(c->request, t->id))
+        if (k == NULL || t->partition_of != 0 || catalog_table_by_id(then, t->id) == NULL ||
+            restore_spec_has(c->request, t->id))
             continue;
         c->warn(c->arg, arena_printf(c->then->mem,
-                                     "restored tables get new OIDs; regclass values in tables that "
+                                     "restored objects get new OIDs; reg* values in tables that "
                                      "stay, such as column \"%s\" of %s.%s, keep the old ones",
-                                     regclass_column(t)->name, t->schema_name, t->name));
+                                     k->name, t->schema_name, t->name));
         return;
     }
 }
