@@ -187,7 +187,8 @@ static void put_references(const struct virtual_source *from, struct virtual_row
             put_owner(out, o, r, part, on);
         } else if (on.position != 0 || !is_redundant(c, o, all, r, on)) {
             put(out, part, on, NORMAL);
-            if (r->part == PART_INDEX && pg_creates_indexes(c, from->env, o->table))
+            if (r->part == PART_INDEX &&
+                pg_creates_index(c, from->env, o->table, &o->table->indexes[r->at]))
                 put(out, relation(o->id), on, NORMAL);
         }
     }

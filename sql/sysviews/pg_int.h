@@ -109,10 +109,13 @@ void pg_put_options(struct datum *cell, const struct virtual_source *from, const
                     struct arena *mem);
 void pg_put_index_options(struct datum *cell, const struct virtual_source *from,
                           const struct index *ix, bool is_created_with_table, struct arena *mem);
-/* Returns whether a dump creates the table's indexes with the table. */
-bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t);
-/* Returns whether a dump needs the index that `r` names before it loads rows. pg_dump cannot put a
- * default after an index, so the index is then created with its table. */
+/* Returns whether a dump creates `ix`, one of t->indexes, with the table. If that holds for any
+ * index, it holds for the first. */
+bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
+                      const struct index *ix);
+/* Returns whether a dump needs the index that `r` names, or the key that it groups by, before it
+ * loads rows. pg_dump cannot put a default or a column after an index, so the index is then created
+ * with its table. */
 struct ref;
 bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
                           const struct object *from, const struct ref *r);

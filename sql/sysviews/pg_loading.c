@@ -4,6 +4,7 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/uses.h"
 #include "sql/parse/parse.h"
 
@@ -102,16 +103,75 @@ static void add_statement_functions(const struct catalog *c, const struct func_e
 }
 
 bool pg_dump_cannot_backfill(const struct catalog *c, const struct func_env *env,
-                             const struct table *t)
+                             const struct table *t, size_t at)
 {
     struct uses functions = {.lists = true};
     bool changes;
 
     if (t->partitioning != NULL || !dump_is_reading(env))
         return false;
-    for (size_t i = 0; i < t->n_indexes; i++)
-        add_statement_functions(c, env, t, i, &functions);
+    add_statement_functions(c, env, t, at, &functions);
     changes = any_changes_sequence(c, &functions);
     uses_fini(&functions);
     return changes;
+}
+
+static void add_targets(const struct catalog *c, const struct object *from, struct refs all,
+                        struct uses *io)
+{
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *target = ref_target(c, from, &all.items[i]);
+
+        if (target != NULL && target != from)
+            uses_add(io, target->id);
+    }
+}
+
+bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t at)
+{
+    const struct object *table = catalog_object_by_id(c, t->id);
+    struct uses needed = {.lists = true};
+    bool leads_back;
+
+    if (at == 0) /* It holds the rows, and has no expressions. */
+        return false;
+    add_targets(c, table, refs_of_part(refs_of(c, table), PART_INDEX, at), &needed);
+    for (size_t i = 0; i < needed.n; i++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)needed.rows[i]);
+
+        add_targets(c, o, refs_of(c, o), &needed);
+    }
+    leads_back = uses_has(&needed, t->id);
+    uses_fini(&needed);
+    return leads_back;
+}
+
+/* Keys */
+
+/* pg_dump can create these parts last, and their object without them. */
+static bool moves_alone(const struct ref_link *l)
+{
+    return l->ref->part == PART_INDEX || l->ref->part == PART_CONSTRAINT ||
+           (l->ref->part == PART_QUERY && l->from->view != NULL) ||
+           object_has(l->from, OBJECT_IS_TABLE_RULE);
+}
+
+bool pg_dump_cannot_postpone(const struct catalog *c, const struct object *o)
+{
+    struct uses moved = {.lists = true};
+    bool is_held = false;
+
+    if (o->function != NULL || object_is_matview(o)) /* A view's query can be set last. */
+        uses_add(&moved, o->id);
+    for (size_t i = 0; !is_held && i < moved.n; i++) {
+        for (const struct ref_link *l = refs_to(c, (uint32_t)moved.rows[i]); l != NULL;
+             l = l->next) {
+            if (moves_alone(l))
+                continue;
+            is_held |= l->from->table != NULL && !object_is_matview(l->from);
+            uses_add(&moved, l->from->id);
+        }
+    }
+    uses_fini(&moved);
+    return is_held;
 }

@@ -16,10 +16,17 @@
 bool pg_dump_cannot_check(const struct catalog *c, const struct func_env *env,
                           const struct object *o, size_t at);
 
-/* Returns whether the session is a dump, and an index of the table runs statements that may change
- * a sequence. A writer can run those and an index build cannot, so the index must precede the rows.
- * It goes by the words of the functions' bodies. */
+/* Returns whether the session is a dump, and index `at` runs statements that may change a sequence.
+ * A writer can run those and an index build cannot, so the index must precede the rows. It goes by
+ * the words of the functions' bodies. */
 bool pg_dump_cannot_backfill(const struct catalog *c, const struct func_env *env,
-                             const struct table *t);
+                             const struct table *t, size_t at);
+
+/* Returns whether index `at` uses another object that needs the table, at any depth. */
+bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t at);
+
+/* Returns whether the query of `o` must be created before the rows, and so before the keys, because
+ * a table needs `o` at any depth. Otherwise pg_dump moves `o` and its users after the keys. */
+bool pg_dump_cannot_postpone(const struct catalog *c, const struct object *o);
 
 #endif

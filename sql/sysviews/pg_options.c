@@ -66,29 +66,54 @@ static const char *index_policy(const struct catalog *c, const struct table *t,
 bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
                           const struct object *from, const struct ref *r)
 {
-    return (r->part == PART_DEFAULT || r->part == PART_GENERATED) && dump_is_reading(env) &&
-           dump_includes_placement(env) && ref_index(c, from, r) != NULL &&
-           ref_target(c, from, r)->table->partitioning == NULL;
+    bool is_key = r->column == VIEW_NEEDS_KEY;
+    const struct object *target;
+
+    if (!(is_key || r->part == PART_DEFAULT || r->part == PART_GENERATED) ||
+        !dump_is_reading(env) || !dump_includes_placement(env))
+        return false;
+    target = ref_target(c, from, r);
+    return target != NULL && target->table != NULL && target->table->partitioning == NULL &&
+           (is_key ? pg_dump_cannot_postpone(c, from) : ref_index(c, from, r) != NULL);
 }
 
-static bool has_early_index(const struct catalog *c, const struct func_env *env,
-                            const struct table *t)
+static bool is_needed_early(const struct catalog *c, const struct func_env *env,
+                            const struct table *t, const struct index *ix)
 {
-    for (const struct ref_link *l = dump_is_reading(env) ? refs_to(c, t->id) : NULL; l != NULL;
-         l = l->next) {
-        if (pg_needs_index_early(c, env, l->from, l->ref))
+    for (const struct ref_link *l = refs_to(c, t->id); l != NULL; l = l->next) {
+        const struct index *named =
+            l->ref->column == VIEW_NEEDS_KEY ? table_primary_key(t) : ref_index(c, l->from, l->ref);
+
+        if (named == ix && pg_needs_index_early(c, env, l->from, l->ref))
             return true;
     }
-    return dump_includes_placement(env) && pg_dump_cannot_backfill(c, env, t);
+    return pg_dump_cannot_backfill(c, env, t, (size_t)(ix - t->indexes));
 }
 
-bool pg_creates_indexes(const struct catalog *c, const struct func_env *env, const struct table *t)
+static bool has_placed_parts(const struct catalog *c, const struct table *t)
 {
-    bool needed = place_rows(c, t) != NULL;
+    bool is_placed = place_rows(c, t) != NULL;
 
-    for (size_t i = 0; !needed && i < t->n_indexes; i++)
-        needed = index_policy(c, t, &t->indexes[i]) != NULL;
-    return needed ? dump_includes_placement(env) : has_early_index(c, env, t);
+    for (size_t i = 0; !is_placed && i < t->n_indexes; i++)
+        is_placed = index_policy(c, t, &t->indexes[i]) != NULL;
+    return is_placed;
+}
+
+/* An index that is needed early takes along those that cause no cycle: a later primary key would
+ * rebuild it, and rows may name the others. */
+bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
+                      const struct index *ix)
+{
+    if (has_placed_parts(c, t))
+        return dump_includes_placement(env);
+    if (!dump_is_reading(env) || !dump_includes_placement(env))
+        return false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (is_needed_early(c, env, t, &t->indexes[i]))
+            return !pg_index_leads_back(c, t, (size_t)(ix - t->indexes)) ||
+                   is_needed_early(c, env, t, ix);
+    }
+    return ix->primary && pg_creates_key(c, env, t);
 }
 
 const struct table *pg_interleaved_child(const struct catalog *c, const struct table *t, size_t at)
@@ -134,11 +159,11 @@ static void add_setup(struct options *o, const struct object *table)
     const struct table *t = table->table;
     const struct placed_rows *rows = place_rows(from->catalog, t);
     const char *name = names_show_full(from->catalog, table, from->mem);
-    size_t n_indexes = pg_creates_indexes(from->catalog, from->env, t) ? t->n_indexes : 1;
     struct buf sql = {0};
 
-    for (size_t i = pg_first_index(t); i < n_indexes; i++) {
-        if (t->indexes[i].state == INDEX_PUBLIC)
+    for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
+        if (t->indexes[i].state == INDEX_PUBLIC &&
+            pg_creates_index(from->catalog, from->env, t, &t->indexes[i]))
             put_index_setup(from, &sql, t, &t->indexes[i], name);
     }
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
@@ -180,8 +205,7 @@ static void add_placement(struct options *o, const struct object *table)
         dump_includes_placement(o->from.env))
         add(o, whose.table != NULL ? OPTION_PLACEMENT : OPTION_INHERITED_PLACEMENT,
             placement_on_one_line(policy, o->from.mem));
-    if (pg_creates_indexes(c, o->from.env, table->table) ||
-        pg_creates_key(o->from.catalog, o->from.env, table->table))
+    if (pg_creates_index(c, o->from.env, table->table, &table->table->indexes[0]))
         add_setup(o, table);
     if (pg_creates_key(o->from.catalog, o->from.env, table->table) &&
         table_interleaving(table->table) != NULL)

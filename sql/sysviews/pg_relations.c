@@ -169,7 +169,6 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
                          .unlogged = t->unlogged,
                          .references = table_has_late_checks(t),
                          .rows = counted_rows(from, o->id)};
-    bool creates_indexes = pg_creates_indexes(from->catalog, from->env, t);
 
     for (size_t i = 0; i < t->n_constraints; i++)
         r.n_checks += t->constraints[i].kind == CONSTRAINT_CHECK &&
@@ -191,9 +190,7 @@ static void put_table_class(const struct virtual_source *from, struct virtual_ro
         row[pg_class_relhassubclass].b = pg_index_has_partitions(from->catalog, t, ix);
         row[pg_class_relispartition].b = ix->parent_link != 0;
         pg_put_index_options(&row[pg_class_reloptions], from, ix,
-                             creates_indexes ||
-                                 (ix->primary && pg_creates_key(from->catalog, from->env, t)),
-                             out->mem);
+                             pg_creates_index(from->catalog, from->env, t, ix), out->mem);
     }
 }
 

@@ -433,7 +433,7 @@ static void put_index_options(const struct pg_text_source *from, struct buf *out
 {
     const char *zone = zone_in_dump(from, t, ix);
     const char *declared = declared_options_text(ix->declared, from->mem);
-    bool is_early = pg_creates_indexes(from->catalog, from->env, t);
+    bool is_early = pg_creates_index(from->catalog, from->env, t, ix);
 
     if (zone == NULL && !is_early && declared == NULL)
         return;
