@@ -2,6 +2,7 @@
 
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
 #include "txn/tables/table_locks.h"
@@ -110,4 +111,48 @@ enum status session_find_refreshed(struct session *s, const struct create_as_stm
     }
 out:
     return session_check_timeout(s, st, err);
+}
+
+bool session_is_dump_refresh(struct session *s, const struct stmt *stmt)
+{
+    const struct table *view;
+    bool is_alone = s->state == SESSION_IDLE && s->txn == NULL && !s->batch.several;
+
+    return stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->kind == CREATE_AS_REFRESH &&
+           !routine_bodies_are_checked(&s->env) && dump_is_reading(&s->env) &&
+           (is_alone || (s->state == SESSION_IN_TXN && s->txn != NULL)) &&
+           session_catalog(s, NULL) == ST_OK &&
+           session_check_refresh(s, stmt->create_as, &view, NULL) == ST_OK && view->unpopulated;
+}
+
+static bool may_work_after_load(const char *sqlstate)
+{
+    return (strncmp(sqlstate, "42", 2) == 0 &&
+            strcmp(sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0) ||
+           strcmp(sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0;
+}
+
+enum status session_dump_refresh(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                                 struct err *err)
+{
+    const bool in_block = s->state == SESSION_IN_TXN;
+    enum status st = in_block ? session_begin_subtxn(s, err) : ST_OK;
+
+    if (st != ST_OK)
+        return st;
+    st = session_ddl(s, stmt, tag, size, err);
+    if (st != ST_REJECT || err == NULL || !may_work_after_load(err->sqlstate)) {
+        if (in_block)
+            session_release_subtxn(s);
+        return st;
+    }
+    session_notice(s, SQLSTATE_WARNING, "WARNING",
+                   "materialized view \"%s\" stays unpopulated; refresh it after the load: %s",
+                   stmt->create_as->name.name, err->msg);
+    err_clear(err);
+    if (in_block)
+        return session_rollback_subtxn(s, err);
+    if (s->txn != NULL)
+        session_rollback_own(s);
+    return ST_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * session_matview.h - what a session checks before it runs the query of a materialized view.
+ * session_matview.h - what a session checks around the query of a materialized view.
  *
  * Thread: the session's.
  */
@@ -19,5 +19,12 @@ enum status session_check_refresh(struct session *s, const struct create_as_stmt
 /* The same, and in a transaction it waits for other refreshes of the view. */
 enum status session_find_refreshed(struct session *s, const struct create_as_stmt *refresh,
                                    const struct table **out, struct err *err) MRD_CHECKED;
+
+/* Returns whether the statement is the REFRESH with which a dump fills an unpopulated view. */
+bool session_is_dump_refresh(struct session *s, const struct stmt *stmt);
+/* Runs it. If its query misses a name or reads an unpopulated view, it only warns: a dump empties
+ * search_path, and does not look into functions to order its views. */
+enum status session_dump_refresh(struct session *s, const struct stmt *stmt, char *tag, size_t size,
+                                 struct err *err) MRD_CHECKED;
 
 #endif

@@ -30,6 +30,7 @@
 #include "sql/session/session_int.h"
 #include "sql/session/session_lock.h"
 #include "sql/session/session_lock_table.h"
+#include "sql/session/session_matview.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_restore.h"
 #include "sql/session/session_role.h"
@@ -576,6 +577,8 @@ static enum status do_ddl(struct session *s, const struct stmt *stmt, char *tag,
         return st;
     if (session_is_restore_ddl(stmt))
         return session_restore_ddl(s, stmt, err);
+    if (session_is_dump_refresh(s, stmt))
+        return session_dump_refresh(s, stmt, tag, size, err);
     st = session_check_role_values(s, stmt, err);
     if (st != ST_OK)
         return st;
