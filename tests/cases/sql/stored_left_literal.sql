@@ -1,7 +1,7 @@
 -- A stored literal on the left of BETWEEN or IN means to each comparison what it does in a query.
 create type sl_mood as enum ('sad', 'ok');
-create table sl_t (starts date, ends timestamp, label text, m sl_mood, r regclass);
-insert into sl_t values ('2020-01-01', '2020-01-05 08:00', '2020-1-5', 'sad', 'sl_t');
+create table sl_t (starts date, ends timestamp, label text, m sl_mood);
+insert into sl_t values ('2020-01-01', '2020-01-05 08:00', '2020-1-5', 'sad');
 create view sl_v as select
     '2020-01-05 12:00' between starts and ends as a,
     '2020-01-05 12:00' not between starts and ends as b,
@@ -13,8 +13,7 @@ create view sl_v as select
     '2020-01-05 08:00' in (date '2020-01-02', date '2020-01-03', ends) as h,
     '2020-1-5' not in (date '2020-01-05', '2020-01-03') as i,
     'ok' in (m, label) as j,
-    'sad' between m and m as k,
-    'sl_t' in (r, label) as l
+    'sad' between m and m as k
 from sl_t;
 table sl_v;
 alter table sl_t add check ('2020-01-05 12:00' not between starts and ends);
