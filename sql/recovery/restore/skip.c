@@ -43,12 +43,41 @@ static void add_index(const struct restore_check *c, struct restore_spec *r, con
     }
 }
 
-/* Returns the length of the name if the list begins with it, else 0. */
-static size_t match(const char *list, const char *name)
-{
-    size_t len = strlen(name);
+/* The search for the objects that the first entry of the list names. */
+struct entry {
+    const char *list;
+    size_t len;       /* of the entry; 0 until an object matches */
+    const char *noun; /* of the last object that matched */
+};
 
-    return strncmp(list, name, len) == 0 && strchr(", ", list[len]) != NULL ? len : 0; /* or ends */
+/* Returns the position after `word` if the text begins with it, else the text. */
+static const char *after(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0 ? text + strlen(word) : text;
+}
+
+/* A function may share its name with a table, whose rows must not be left out unnoticed. So an
+ * entry may give the kind, as in "table s.t" or "s.f()", and one that fits two kinds warns. */
+static bool match(const struct restore_check *c, struct entry *e, const char *noun,
+                  const char *name, bool is_function)
+{
+    const char *kind_end = after(e->list, noun);
+    const char *start = *kind_end == ' ' ? kind_end + strspn(kind_end, " ") : e->list;
+    const char *end = after(start, name);
+
+    if (end == start)
+        return false;
+    end = is_function ? after(end, "()") : end;
+    if (*end != '\0' && *end != ',' && *end != ' ')
+        return false;
+    if (e->noun != NULL && strcmp(e->noun, noun) != 0)
+        c->warn(c->arg, arena_printf(c->then->mem,
+                                     "both %s %s and %s %s are skipped; to skip only one, write "
+                                     "its kind before the name",
+                                     e->noun, name, noun, name));
+    e->noun = noun;
+    e->len = (size_t)(end - e->list);
+    return true;
 }
 
 /* No key or replica identity can rest on such an index. */
@@ -61,21 +90,18 @@ static bool has_expression(const struct table *t, const struct index *ix)
     return has && ix != t->indexes && !(ix->constraint && ix->exclusion == NULL);
 }
 
-static size_t add_named_index(const struct restore_check *c, struct restore_spec *r,
-                              const struct table *t, const char *list)
+static void add_named_index(const struct restore_check *c, struct restore_spec *r,
+                            const struct table *t, struct entry *e)
 {
-    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        size_t len = has_expression(t, ix) ? match(list, names_show_index(t, ix, c->then->mem)) : 0;
-
-        if (len == 0)
-            continue;
-        if (!restore_skips_index(r, t, ix))
-            add_index(c, r, t, ix);
-        return len;
-    }
     /* A partition may be restored without its table. */
-    t = partition_parent(c->then->catalog, t);
-    return t != NULL ? add_named_index(c, r, t, list) : 0;
+    for (; t != NULL; t = partition_parent(c->then->catalog, t)) {
+        for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
+            if (has_expression(t, ix) &&
+                match(c, e, "index", names_show_index(t, ix, c->then->mem), false) &&
+                !restore_skips_index(r, t, ix))
+                add_index(c, r, t, ix);
+        }
+    }
 }
 
 /* RESTORE TABLE lists the tables that it wants, so it can skip only their indexes. */
@@ -88,22 +114,19 @@ static bool lists_tables(const struct restore_spec *r)
 static size_t add_named(const struct restore_check *c, struct restore_spec *r, const char *list)
 {
     const struct catalog *then = c->then->catalog;
-    size_t found = 0;
+    struct entry e = {.list = list};
 
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        size_t len;
-
         if ((o->table == NULL && o->view == NULL && o->function == NULL && o->domain == NULL) ||
             !is_restored(c, o))
             continue;
-        len = lists_tables(r) ? 0 : match(list, check_shown(c, o));
-        if (len > 0)
+        if (!lists_tables(r) &&
+            match(c, &e, object_noun(o), check_shown(c, o), o->function != NULL))
             add(then, r, o);
-        else if (o->table != NULL)
-            len = add_named_index(c, r, o->table, list);
-        found = len > 0 ? len : found;
+        else
+            add_named_index(c, r, o->table, &e);
     }
-    return found;
+    return e.len;
 }
 
 /* A partition's attached index goes with that of its table. */
