@@ -5,6 +5,7 @@
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/later_builtins.h"
@@ -458,7 +459,8 @@ static void warn_of_sequence(const struct restore_check *c, const struct object 
 
 struct needs {
     const struct restore_check *c;
-    bool *seen; /* for each object of the source's catalog */
+    bool *seen;        /* for each object of the source's catalog */
+    bool of_generated; /* the needs are those of generated columns */
 };
 
 static void warn_of_need(void *arg, const struct object *needed)
@@ -474,21 +476,33 @@ static void warn_of_need(void *arg, const struct object *needed)
     if (needed->sequence != NULL)
         warn_of_sequence(c, needed, now);
     else if (c->request->kind == RESTORE_TABLES && has_changed(c, needed, now))
-        c->warn(c->arg, arena_printf(c->then->mem,
-                                     "%s %s has changed; restored rows keep their generated values "
-                                     "until their inputs are updated",
-                                     object_kind_name(needed->kind), check_shown(c, needed)));
+        c->warn(c->arg, arena_printf(c->then->mem, "%s %s has changed; %s",
+                                     object_kind_name(needed->kind), check_shown(c, needed),
+                                     n->of_generated ? "restored rows keep their generated values "
+                                                       "until their inputs are updated"
+                                                     : "the restored objects use today's"));
     else if (needed->domain != NULL || needed->composite != NULL)
         dump_each_need(c->then, needed, warn_of_need, arg);
 }
 
-/* References lead only to the functions that an expression calls itself. */
-static void warn_of_nested_functions(struct needs *n, const struct object *table)
+/* References lead only to the functions that an expression calls itself, and not to the types of
+ * the columns that it reads. */
+static void warn_of_generated_needs(struct needs *n, const struct object *table)
 {
     const struct dump_options *then = n->c->then;
     const struct bind_options opts = {.catalog = then->catalog, .env = then->env, .mem = then->mem};
     const struct table *t = table->table;
+    const struct refs all = refs_of(then->catalog, table);
 
+    for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
+        const struct column *input = r->id == t->id ? table_find_column(t, r->column) : NULL;
+        const struct object *o =
+            catalog_object_by_id(then->catalog, input != NULL ? type_user_id(input->type) : r->id);
+
+        if (r->part == PART_GENERATED && o != NULL && (o->function != NULL || object_is_type(o)))
+            warn_of_need(n, o);
+    }
     for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
         const struct routine *r =
             k->generated_sql != NULL ? bind_column_routines(&opts, t, k) : NULL;
@@ -622,7 +636,8 @@ void check_warn(const struct restore_check *c)
 {
     const struct restore_spec *r = c->request;
     const struct catalog *then = c->then->catalog;
-    struct needs needs = {c, arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool))};
+    struct needs needs = {.c = c,
+                          .seen = arena_zalloc(c->then->mem, (then->n_objects + 1) * sizeof(bool))};
 
     if (r->destination[0] == '\0' && catalog_mode(c->source->all).kind == CLUSTER_MODE_STANDBY)
         c->warn(c->arg, "this cluster was a standby at that time, so the old primary's backups may "
@@ -653,15 +668,18 @@ void check_warn(const struct restore_check *c)
         if (c->warns_of_foreign_keys)
             warn_of_foreign_keys(c, o);
     }
+    /* Each object gets one warning, so the one that says more comes first. */
+    needs.of_generated = true;
+    for (size_t i = 0; r->kind != RESTORE_REPLACE && i < r->n_tables; i++)
+        warn_of_generated_needs(&needs, catalog_object_by_id(then, r->tables[i].source));
+    needs.of_generated = false;
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct object *o = catalog_object_by_id(then, r->tables[i].source);
         struct row_mapping m;
 
         restore_each_need(c, o, warn_of_need, &needs);
-        if (r->kind != RESTORE_REPLACE) {
-            warn_of_nested_functions(&needs, o);
+        if (r->kind != RESTORE_REPLACE)
             continue;
-        }
         check_map_columns(c, i, &m);
         warn_of_expiry(c, &m);
         if (restore_spec_has(r, o->table->partition_of))
