@@ -183,7 +183,7 @@ enum status script_recall_omitted(struct restore_run *run, struct err *err)
 
     for (size_t i = 0; st == ST_OK && i < named->n_objects; i++)
         run->omitted[i] =
-            is_optional(&named->objects[i]) &&
+            (is_optional(&named->objects[i]) || object_is_type(&named->objects[i])) &&
             restore_namesake(named, &named->objects[i], run->session->catalog, &run->mem) == NULL;
     return st;
 }
@@ -441,6 +441,21 @@ static bool omit_part(const struct staged *g, const struct dump_statement *faile
     return true;
 }
 
+/* A type holds no rows, so it is left out with the view or function that it needs. A table that
+ * uses the type still fails the restore. */
+static bool is_type_of_omitted(const struct restore_run *run, const struct object *o)
+{
+    const struct refs all = refs_of(run->named, o);
+
+    for (size_t i = 0; object_is_type(o) && i < all.n; i++) {
+        const struct object *needed = ref_target(run->named, o, &all.items[i]);
+
+        if (needed != NULL && run->omitted[needed - run->named->objects])
+            return true;
+    }
+    return false;
+}
+
 /* A view or function whose text no longer binds, as after an overload has made a call ambiguous,
  * must not keep the rows from coming back. Returns false if the error is of another kind. */
 bool script_omit_failed(struct script_part *part, const struct err *why)
@@ -454,7 +469,7 @@ bool script_omit_failed(struct script_part *part, const struct err *why)
         part->failed = NULL;
         return true;
     }
-    if (o == NULL || !is_optional(o) || !script_does_not_bind(why))
+    if (o == NULL || !(is_optional(o) || is_type_of_omitted(run, o)) || !script_does_not_bind(why))
         return false;
     if (creates_object(g, part->failed))
         omit(run, o, why->msg);

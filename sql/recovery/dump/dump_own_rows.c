@@ -51,19 +51,34 @@ static bool is_mixed(const struct copied_objects *all, const struct object *of, 
            type_user_id(of->table->columns[r->at].type) == type;
 }
 
+/* The fields of a row type that is not copied keep the original types. */
+static uint32_t mixed_field(const struct copied_objects *all, const struct object *of,
+                            const struct ref *r, const struct object *row_type)
+{
+    size_t n;
+    const struct column *fields = object_columns(row_type, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (is_mixed(all, of, r, type_user_id(fields[i].type)))
+            return type_user_id(fields[i].type);
+    }
+    return 0;
+}
+
 uint32_t dump_mixed_type(const struct copied_objects *all, const struct object *of,
                          const struct ref *r)
 {
+    bool names_type = r->form == REF_CAST || r->form == REF_TYPE;
     const struct object *o =
-        r->form == REF_CALL || r->form == REF_CAST ? ref_target(all->catalog, of, r) : NULL;
+        r->form == REF_CALL || names_type ? ref_target(all->catalog, of, r) : NULL;
     const struct function_arg *a;
 
     if (o == NULL || is_copied(all, o->id))
         return 0;
-    if (o->domain != NULL)
+    if (o->domain != NULL && r->form == REF_CAST)
         return is_copied(all, type_user_id(o->domain->base)) ? type_user_id(o->domain->base) : 0;
     if (o->function == NULL)
-        return 0;
+        return mixed_field(all, of, r, o);
     for (size_t i = 0; (a = function_input(o->function, i)) != NULL; i++) {
         if (is_mixed(all, of, r, id_of_type(&a->type)))
             return id_of_type(&a->type);

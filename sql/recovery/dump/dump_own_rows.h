@@ -17,7 +17,7 @@ struct copied_objects {
 };
 
 /* `r` is a reference of a table or domain. If it names a function or domain that takes or returns
- * the original of a copied type, returns the id of that type; else 0. */
+ * the original of a copied type, or a row type that holds it, returns that type's id; else 0. */
 uint32_t dump_mixed_type(const struct copied_objects *all, const struct object *of,
                          const struct ref *r);
 /* Does the key compare a copied type with the original, in a table that is not copied? */
