@@ -49,29 +49,21 @@ static const char *put_array_cast(struct buf *out, const char *at)
     return type + len + strlen("[]");
 }
 
-/* Appends (- 1) or '-1'::integer as -1, and returns the position after it. NULL: the text begins
- * with something else. */
+/* Appends (- 1) as '-1'::integer, and returns the position after it. NULL: the text begins with
+ * something else. */
 static const char *put_negative(struct buf *out, const char *at)
 {
-    static const char *const forms[][2] = {
-        {"(- ", ")"}, {"'-", "'::integer"}, {"'-", "'::numeric"}};
+    size_t len;
 
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        const char *before = forms[i][0], *after = forms[i][1], *digits;
-        size_t len;
-
-        if (strncmp(at, before, strlen(before)) != 0)
-            continue;
-        digits = at + strlen(before);
-        len = strspn(digits, "0123456789.");
-        /* An integer of the type numeric is another value than that integer. */
-        if (len == 0 || strncmp(digits + len, after, strlen(after)) != 0 ||
-            (i == 2 && memchr(digits, '.', len) == NULL))
-            continue;
-        buf_printf(out, "-%.*s", (int)len, digits);
-        return digits + len + strlen(after);
-    }
-    return NULL;
+    if (strncmp(at, "(- ", strlen("(- ")) != 0)
+        return NULL;
+    at += strlen("(- ");
+    len = strspn(at, "0123456789.");
+    if (len == 0 || at[len] != ')')
+        return NULL;
+    buf_printf(out, "'-%.*s'::%s", (int)len, at,
+               memchr(at, '.', len) != NULL ? "numeric" : "integer");
+    return at + len + strlen(")");
 }
 
 /* Replaces what `put` recognizes outside of literals and quoted names. */
@@ -152,14 +144,15 @@ void definitions_add(struct definitions *d, const struct dump_statement *stateme
 
     if (statement->part == DUMP_EXPIRY || statement->part == DUMP_DATABASE)
         return;
-    if (strstr(sql, "SELECT ") != NULL)
-        sql = without_names_of_casts(sql, mem);
     /* As in PostgreSQL, IN over varchar is printed with a cast of the array, and that text is bound
      * with a cast of each item. And -1::int is printed as a negation, but bound as a constant. */
     if (strstr(sql, "(ARRAY[") != NULL)
         sql = respelled(sql, put_array_cast, mem);
-    if (strchr(sql, '-') != NULL)
+    if (strstr(sql, "(- ") != NULL)
         sql = respelled(sql, put_negative, mem);
+    /* This comes last, because both sides have the same casts only now. */
+    if (strstr(sql, "SELECT ") != NULL)
+        sql = without_names_of_casts(sql, mem);
     *ARRAY_PUSH(d) = sql;
     for (size_t i = 0; i < sizeof views / sizeof views[0]; i++) {
         if (strncmp(statement->sql, views[i], strlen(views[i])) == 0)
