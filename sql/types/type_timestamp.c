@@ -293,13 +293,14 @@ static void timetz_send(const struct datum *d, struct buf *out)
 static enum status timetz_receive(struct bytes wire, struct arena *mem, struct datum *out,
                                   struct err *err)
 {
+    enum { ZONE_MAX_S = 16 * 3600 };
     int64_t us = (int64_t)get_be(bytes_of(wire.ptr, 8));
     int32_t west_s = (int32_t)get_be(bytes_of(wire.ptr + 8, 4));
 
     (void)mem;
     if (us < 0 || us > US_PER_DAY)
         return err_set(err, ST_REJECT, SQLSTATE_DATETIME_FIELD_OVERFLOW, "time out of range");
-    if (west_s <= -TIMETZ_ZONE_LIMIT_S || west_s >= TIMETZ_ZONE_LIMIT_S)
+    if (west_s <= -ZONE_MAX_S || west_s >= ZONE_MAX_S)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TIME_ZONE_DISPLACEMENT_VALUE,
                        "time zone displacement out of range");
     out->tz = (struct time_tz){us, -west_s};

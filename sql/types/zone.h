@@ -13,7 +13,6 @@
 #include <stdint.h>
 
 enum { ZONE_NAME_MAX = 128, ZONE_ABBREVIATION_MAX = 10 };
-enum { TIMETZ_ZONE_LIMIT_S = 16 * 3600 }; /* the offset of a timetz is below it */
 
 /* "CEST", "+0330"; one that is longer is cut. */
 struct zone_abbreviation {
