@@ -106,7 +106,8 @@ static bool has_changed_hands(const struct search *s, const struct dependent *d)
                    (d->kind == DEPENDENT_CONSTRAINT &&
                     !only_checks(d->object->table->constraints[d->at].foreign));
 
-    return is_code && s->r->role == 0 && !roles_is_superuser(s->then, d->object->owner) &&
+    return is_code && d->now != NULL && s->r->role == 0 &&
+           !roles_is_superuser(s->then, d->object->owner) &&
            !restore_has_same_owner(s->then, d->object, s->now, d->now, s->r->same_cluster);
 }
 
