@@ -113,7 +113,8 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     const struct references *r = s->interleave;
     const struct object *o = ddl_find(b->c, &r->table);
     const struct table *parent = o == NULL ? NULL : ddl_latest(b->c, o->table);
-    struct foreign_def def = {.references = r, .options = &plain, .pos = r->table.pos};
+    struct references qualified = *r;
+    struct foreign_def def = {.references = &qualified, .options = &plain, .pos = r->table.pos};
     struct ident names[CATALOG_KEY_PARTS_MAX];
     struct constraint *k;
     const char *why;
@@ -128,6 +129,7 @@ enum status ddl_interleave(struct building *b, const struct create_table_stmt *s
     why = why_not(b, parent, def.name);
     if (why != NULL)
         return refuse(b, why, parent, r->table.pos, err);
+    qualified.table.schema = parent->schema_name; /* the bare name could mean the new table */
     def.columns = (struct ident_list){names, parent->indexes[0].n_parts};
     for (size_t i = 0; i < def.columns.n; i++)
         names[i] = (struct ident){b->columns[b->indexes[0].parts[i].column].name, r->table.pos};
