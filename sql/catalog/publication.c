@@ -160,7 +160,7 @@ bool publication_decode(struct rd *r, struct arena *mem, struct object *io)
 
 /* Tables. */
 
-static const struct index *declared_index(const struct table *t)
+const struct index *table_declared_identity(const struct table *t)
 {
     for (size_t i = 0; i < t->n_indexes; i++)
         if (t->indexes[i].replica_identity)
@@ -171,7 +171,7 @@ static const struct index *declared_index(const struct table *t)
 const struct index *table_identity_index(const struct table *t)
 {
     const struct index *ix = t->replica_identity == REPLICA_DEFAULT ? table_finding_key(t)
-                             : t->replica_identity == REPLICA_INDEX ? declared_index(t)
+                             : t->replica_identity == REPLICA_INDEX ? table_declared_identity(t)
                                                                     : NULL;
 
     for (size_t i = 0; ix != NULL && i < ix->n_parts; i++) {
@@ -252,7 +252,7 @@ bool table_declares_history(const struct table *t)
 
 bool table_replication_encode(struct buf *out, const struct table *t)
 {
-    const struct index *ix = declared_index(t);
+    const struct index *ix = table_declared_identity(t);
 
     if (t->replica_identity == REPLICA_DEFAULT && !t->changes_implied && t->n_truncations == 0 &&
         !t->unlogged)

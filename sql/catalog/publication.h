@@ -71,6 +71,8 @@ unsigned publications_actions(const struct catalog *c, const struct publication_
 unsigned publications_own_actions(const struct catalog *c, const struct publication_names *names,
                                   const struct table *t);
 
+/* Returns the index of REPLICA IDENTITY USING INDEX, whether or not it can serve; or NULL. */
+const struct index *table_declared_identity(const struct table *t);
 /* Returns the index whose columns identify an old row; NULL if the whole row has to. */
 const struct index *table_identity_index(const struct table *t);
 /* 55000 if the table publishes one of these updates or deletes, and no subscriber could find the

@@ -597,7 +597,7 @@ static void put_history_reset(const struct dumper *d, const struct object *o)
 static void put_replica_identity(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
-    const struct index *ix = table_identity_index(t);
+    const struct index *ix = table_declared_identity(t);
 
     if (t->replica_identity == REPLICA_INDEX && ix != NULL)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
