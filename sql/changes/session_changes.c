@@ -14,6 +14,7 @@
 #include "sql/session/session_audit.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_role.h"
+#include "sql/sysviews/reg_names.h"
 #include "sql/sysviews/virtual.h"
 #include "sql/types/cast.h"
 #include "sql/types/interval.h"
@@ -31,6 +32,7 @@ struct poll {
     struct session *session;
     struct catalog *named_in; /* a reference: it holds options.tables */
     struct catalog *past;     /* for stream_check_history() */
+    struct past_names past_names;
     struct {
         struct qual_name name;
         uint32_t id;
@@ -250,6 +252,7 @@ static void release(void *poll)
     stream_close(p->stream);
     catalog_unref(p->named_in);
     catalog_unref(p->past);
+    past_names_fini(&p->past_names);
     free(p);
 }
 
@@ -344,7 +347,9 @@ static enum status put_event(struct poll *p, const struct stream_event *e, struc
     p->last_ts = e->ts;
     if (--p->rows_left == 0)
         p->through = e->ts; /* the transaction is completed */
-    TRY(stream_event_json(e, &p->session->env, mem, &json, err));
+    TRY(stream_event_json(
+        e, past_names_env(&p->past_names, &p->session->env, e->catalog, p->session->database), mem,
+        &json, err));
     columns[OUT_COMMIT_TS] = (struct datum){.type = TYPE_INT8, .i = e->ts};
     columns[OUT_OP] = virtual_text(stream_op_name(e->op));
     columns[OUT_TABLE] = virtual_text(names_show_full(e->catalog, o, mem));

@@ -21,24 +21,11 @@
 #include "sql/session/session_int.h"
 #include "sql/sysviews/pg_loading.h"
 #include "sql/sysviews/pg_partition.h"
+#include "sql/sysviews/reg_names.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/sysviews/virtual_scope.h"
 #include "sql/types/array.h"
 #include "sql/types/type_name.h"
-
-/* Names of relations */
-
-static struct bytes show_relation(const struct pg_relation *r, struct arena *mem)
-{
-    struct buf out = {0};
-
-    if (!r->visible) {
-        deparse_ident(&out, r->schema);
-        buf_put(&out, ".", 1);
-    }
-    deparse_ident(&out, r->name);
-    return buf_finish_bytes(&out, mem);
-}
 
 /* Answers */
 
@@ -455,90 +442,12 @@ out:
     return st;
 }
 
-static const char *schema_by_oid(const struct session *s, int64_t oid)
-{
-    const struct object *o = catalog_object_by_id(s->catalog, pg_id(oid));
-
-    if (oid == PG_OID_CATALOG || oid == PG_OID_INFO)
-        return oid == PG_OID_CATALOG ? "pg_catalog" : "information_schema";
-    if (o != NULL)
-        return o->kind == OBJECT_SCHEMA ? o->name : NULL;
-    return oid == PG_OID_PUBLIC ? CATALOG_SCHEMA : NULL;
-}
-
-static enum status collation_name_of(const struct session *s, int64_t oid, struct arena *mem,
-                                     struct bytes *out)
-{
-    struct named_collation k;
-
-    if (oid == 0 || !collation_by_id(s->catalog, (uint32_t)oid, &k))
-        return ST_NOTFOUND;
-    *out = bytes_str(collation_show(s->catalog, s->env.path, k.id, mem));
-    return ST_OK;
-}
-
 static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct arena *mem,
                            struct bytes *out)
 {
-    struct session *s = arg;
-    struct pg_relation r = {.visible = true};
-    enum sql_type type = type_by_oid((uint32_t)oid);
-    const char *pseudo = func_polymorphic_name(oid);
-    const struct object *o;
+    const struct session *s = arg;
 
-    if (s->catalog == NULL)
-        return ST_NOTFOUND;
-    o = catalog_object_by_id(s->catalog, pg_id(oid));
-    if (pseudo == NULL)
-        pseudo = func_result_only_name(oid);
-    if (reg == TYPE_REGTYPE && pseudo != NULL) {
-        *out = bytes_str(pseudo);
-        return ST_OK;
-    }
-    if (reg == TYPE_REGTYPE && type == TYPE_UNKNOWN && virtual_pg_by_row_type(oid) != NULL) {
-        const struct virtual_table *v = virtual_pg_by_row_type(oid);
-
-        *out = bytes_str(strcmp(v->schema, "pg_catalog") == 0
-                             ? v->name
-                             : arena_printf(mem, "%s.%s", v->schema, v->name));
-        return ST_OK;
-    }
-    if (reg == TYPE_REGTYPE) {
-        if (type_user_id(type) != 0 && catalog_object_by_id(s->catalog, type_user_id(type)) == NULL)
-            return ST_NOTFOUND;
-        if (type_is_of_extension(type) &&
-            extension_installed(s->catalog, extension_by_id(type_mark_id(type))) == NULL)
-            return ST_NOTFOUND;
-        *out = bytes_str(
-            names_show_types(s->catalog, s->env.path, arena_strdup(mem, type_called(type).s), mem));
-        return type == TYPE_UNKNOWN && oid != type_info(type)->oid ? ST_NOTFOUND : ST_OK;
-    }
-    if (reg == TYPE_REGCLASS) {
-        if (!pg_relation(s->catalog, s->env.path, oid, &r))
-            return ST_NOTFOUND;
-    } else if (o != NULL && o->function != NULL && reg == TYPE_REGPROCEDURE) {
-        *out = bytes_str(names_show(s->catalog, s->env.path, o, mem));
-        return ST_OK;
-    } else if (o != NULL && o->function != NULL && reg == TYPE_REGPROC) {
-        r.schema = names_shown(s->catalog, s->env.path, o).schema;
-        r.name = o->name;
-        r.visible = r.schema == NULL;
-    } else {
-        if (reg == TYPE_REGPROCEDURE || reg == TYPE_REGOPER || reg == TYPE_REGOPERATOR) {
-            *out = session_signature_text(reg, oid, mem);
-            return out->ptr == NULL ? ST_NOTFOUND : ST_OK;
-        }
-        if (reg == TYPE_REGCOLLATION)
-            return collation_name_of(s, oid, mem, out);
-        r.name = reg == TYPE_REGPROC ? pg_proc_name(oid, mem)
-                 : reg == TYPE_REGNAMESPACE
-                     ? schema_by_oid(s, oid)
-                     : shared_role_shown(s->catalog, s->env.user, pg_role_id(oid), mem);
-        if (r.name == NULL)
-            return ST_NOTFOUND;
-    }
-    *out = show_relation(&r, mem);
-    return ST_OK;
+    return s->catalog != NULL ? reg_name(s->catalog, &s->env, reg, oid, mem, out) : ST_NOTFOUND;
 }
 
 /* Settings */

@@ -522,8 +522,6 @@ enum status session_type_named(const struct session *s, struct bytes text, struc
                                int64_t *out, struct err *err) MRD_CHECKED;
 enum status session_signature(const struct session *s, enum sql_type reg, struct bytes text,
                               struct arena *mem, int64_t *out, struct err *err) MRD_CHECKED;
-struct bytes session_signature_text(enum sql_type reg, int64_t oid,
-                                    struct arena *mem); /* empty: there is no such thing */
 /* An error leaves: users' types get their names. */
 void session_name_types(struct session *s, struct err *err);
 

@@ -191,16 +191,3 @@ enum status session_signature(const struct session *s, enum sql_type reg, struct
 out:
     return st;
 }
-
-struct bytes session_signature_text(enum sql_type reg, int64_t oid, struct arena *mem)
-{
-    const char *name = reg == TYPE_REGOPER ? pg_oper_name(oid)
-                                           : pg_signature_text(oid, reg == TYPE_REGOPERATOR, mem);
-    size_t n = 1;
-
-    if (name == NULL)
-        return (struct bytes){0};
-    if (reg == TYPE_REGOPER)
-        (void)pg_oper_named(bytes_str(name), &n);
-    return bytes_str(n == 1 ? name : arena_printf(mem, "pg_catalog.%s", name));
-}

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "sql/changes/replication/pgoutput.h"
 #include "sql/changes/replication/ticks.h"
+#include "sql/sysviews/reg_names.h"
 
 enum {
     BUFFER_KEEP_BYTES = 256 * 1024,
@@ -27,6 +28,7 @@ struct decoder {
     struct decoder_options o;
     struct apply_order *changes;
     struct pgoutput format;
+    struct past_names names;
     struct arena mem;
     struct last_catalogs dropped;
     tstamp position;
@@ -68,6 +70,7 @@ void decoder_close(struct decoder *d)
     if (d == NULL)
         return;
     apply_order_close(d->changes);
+    past_names_fini(&d->names);
     arena_fini(&d->mem);
     buf_fini(&d->bytes);
     memory_charge_set(&d->charge, 0);
@@ -141,6 +144,7 @@ static void describe(struct decoder *d, const struct applied_change *change, con
 
 static enum status queue_change(struct decoder *d, const struct applied_change *c, struct err *err)
 {
+    struct pgoutput format = d->format;
     enum status st;
 
     ASSERT(c->ts > d->position);
@@ -164,7 +168,9 @@ static enum status queue_change(struct decoder *d, const struct applied_change *
     }
     for (size_t i = 0; i < c->n_tables; i++)
         describe(d, c, c->tables[i]);
-    TRY(pgoutput_change(&d->format, &d->bytes, c, err));
+    format.env =
+        past_names_env(&d->names, format.env, c->catalog, d->o.source.publications.database);
+    TRY(pgoutput_change(&format, &d->bytes, c, err));
     end_message(d, tick_change_lsn(d->tick, MUTATED(lsn_shared) ? 0 : d->n_changes++));
     if (d->bytes.cap > BUFFER_KEEP_BYTES)
         memory_charge_set(&d->charge, d->bytes.len);
