@@ -180,6 +180,18 @@ static void end_reading(void *reading)
     free(r);
 }
 
+/* Decoding may look up any table. A statement that finds one called back by a schema change fails
+ * at its end, when the slot has moved. So that must show now, while it can still run again. */
+static enum status cover_all_tables(struct session *s, struct err *err)
+{
+    catalog_note_all(s->catalog);
+    if (s->uses.grown && !session_covers(s, &s->uses)) /* the statement turns this into a retry */
+        return err_set(err, ST_REJECT, SQLSTATE_SERIALIZATION_FAILURE,
+                       "could not serialize access: the schema is being changed");
+    s->uses.grown = false;
+    return ST_OK;
+}
+
 static enum status begin_reading(struct session *s, struct rows_state *call, struct err *err)
 {
     const struct datum *args = call->args;
@@ -200,6 +212,7 @@ static enum status begin_reading(struct session *s, struct rows_state *call, str
         TRY(output_option_set(&output, string_of(&args[i], call->keep),
                               string_of(&args[i + 1], call->keep), call->keep, err));
     }
+    TRY(cover_all_tables(s, err));
     TRY(slots_acquire(s, string_of(&args[ARG_SLOT], call->keep), &r->slot, err));
     TRY(bounded_lsn(s, &args[ARG_UPTO_LSN], &r->through, err));
     st = slots_open_decoder(s, r->slot, &output, (struct decoder_options){0}, &r->decoder, err);

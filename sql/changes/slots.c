@@ -134,8 +134,7 @@ static enum status try_lock(struct session *s, const char *name, bool wait, stru
     h->next = s->slots;
     s->slots = h;
     s->batch.kept = true; /* the statement must not be run again */
-    if (s->txn != NULL && s->mode == TXN_READ_WRITE)
-        session_forbid_retry(s);
+    session_forbid_retry(s);
     st = advisory_hold(s->db->advisory, &lock, &h->holder, false, &how, &got, err);
     *out = st == ST_OK && (got || MUTATED(slot_shared)) ? h : NULL;
     if (*out == NULL)

@@ -239,6 +239,24 @@ def formats():
            ["BRICBIC", "BRIC", "BRIC", ""])
 
 
+def beside_truncate():
+    """The cleanup of a truncated table is a schema change that overlaps the call."""
+    publish("CREATE TABLE t (k int PRIMARY KEY); CREATE TABLE u (k int PRIMARY KEY)")
+    reader = Connection(PORTS[0], database=NAME)
+    for k in range(10):
+        sql.run(f"INSERT INTO t VALUES ({k}); TRUNCATE u")
+        expect(reader.value("SELECT string_agg(chr(get_byte(data, 0)), '') FROM "
+                            f"pg_logical_slot_get_binary_changes('{NAME}', NULL, NULL, "
+                            "'proto_version', '1', 'publication_names', 'p')"), "BRIRTC")
+
+
+def object_names():
+    publish("CREATE TABLE t (r regclass); CREATE TABLE x (); CREATE TABLE y ()", "FOR TABLE t")
+    sql.run("INSERT INTO t VALUES ('x'), ('y')")
+    sql.run("ALTER TABLE x RENAME TO x_old; DROP TABLE y")
+    expect(follow().changes(), ["I t N(x)", "I t N(y)"])
+
+
 def schema_changes():
     """LR5, read only after all of them."""
     publish("CREATE TABLE t (k int PRIMARY KEY, v text); CREATE TABLE r (k int REFERENCES t)")
