@@ -223,6 +223,13 @@ static bool is_plain_interleaving(const struct dumper *d, const struct table *t,
             return false;
         name = arena_printf(d->mem, "%s_%s", name, own->name);
     }
+    for (size_t i = 0; i < d->catalog->n_tables; i++) { /* a chosen name avoids those of others */
+        const struct table *other = d->catalog->tables[i];
+
+        if (other->id != t->id && other->schema == t->schema &&
+            (table_constraint(other, k->name) != NULL || table_index(other, k->name) != NULL))
+            return false;
+    }
     return strcmp(k->name, arena_printf(d->mem, "%s_fkey", name)) == 0;
 }
 
