@@ -60,14 +60,24 @@ static bool is_own_region(void *arg, const char *region)
 }
 
 /* A verification marks the damaged backup, which raises the alert and makes the schedule take a
- * full one. */
+ * full one. A full backup within the run hides those before it, so they are verified apart. */
 static void report_damage(struct backups *b, struct job_task *task,
-                          const struct backup_folder *folder, tstamp at)
+                          const struct backup_folder *folder, const struct backup_merge_result *run,
+                          struct arena *mem)
 {
     struct backup_verification result;
+    struct backup_listing listing;
     struct err logged;
 
-    (void)!backup_verify_chain(b, task, folder, at, &result, &logged);
+    if (backup_verify_chain(b, task, folder, run->failed_to, &result, &logged) != ST_OK ||
+        backup_list(folder, mem, &listing, &logged) != ST_OK)
+        return;
+    for (size_t i = 0; i < listing.n_entries; i++) {
+        const struct backup_entry *e = &listing.entries[i];
+
+        if (e->kind == BACKUP_FULL && e->to > run->failed_from && e->to <= run->failed_to)
+            (void)!backup_verify_chain(b, task, folder, e->to - 1, &result, &logged);
+    }
 }
 
 static void report_failure(struct backups *b, struct job_task *task, const struct err *why)
@@ -111,7 +121,7 @@ static enum status run(void *arg, struct job_task *task, struct err *err)
     job_task_progress(task, expired.n_backups, "the merge of small backups");
     st = backup_merge(&folder, &merge, &merged, err);
     if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_DATA_CORRUPTED) == 0)
-        report_damage(b, task, &folder, merged.failed_at);
+        report_damage(b, task, &folder, &merged, &mem);
     TRY(st);
     job_task_progress(task, expired.n_backups + merged.n_merged, "");
 out:

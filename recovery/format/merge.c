@@ -211,7 +211,8 @@ enum status backup_merge(const struct backup_folder *folder,
         out->n_written++;
     }
 out:
-    out->failed_at = st != ST_OK ? run.to : 0;
+    out->failed_from = st != ST_OK ? run.from : 0;
+    out->failed_to = st != ST_OK ? run.to : 0;
     arena_fini(&mem);
     return st;
 }

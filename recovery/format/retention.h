@@ -24,9 +24,9 @@ struct backup_merge_options {
 };
 
 struct backup_merge_result {
-    uint64_t n_merged;  /* backups that are now superseded */
-    uint64_t n_written; /* backups that replace them */
-    tstamp failed_at;   /* after an error: the end of the run that was being merged, or 0 */
+    uint64_t n_merged;             /* backups that are now superseded */
+    uint64_t n_written;            /* backups that replace them */
+    tstamp failed_from, failed_to; /* after an error: the run that was being merged, or zeros */
 };
 
 /* Replaces each run of consecutive small incremental backups that were not merged before with one

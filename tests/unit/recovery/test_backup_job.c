@@ -541,14 +541,14 @@ static void a_schedule_verifies_its_full_backups_and_expires_old_ones(void **sta
     assert_same_rows(digest_backup(0, BACKUP_NEWEST), source_from(TABLE));
 }
 
-static void damage_that_a_merge_finds_leads_to_a_full_backup(void **state)
+/* Starts a schedule whose first retention is due after 12 s. */
+static void damage_a_scheduled_incremental_backup(void)
 {
     struct backup_listing listing;
     struct backup_folder folder;
     struct backup_manifest m;
     struct err err;
 
-    (void)state;
     backup_world_open();
     create_schedule(0, 3600, 12);
     for (int i = 0; i < 4; i++)
@@ -564,10 +564,33 @@ static void damage_that_a_merge_finds_leads_to_a_full_backup(void **state)
                                                    folder.cluster_id, m.files[i].name),
                                       10),
                              0);
+}
+
+static void damage_that_a_merge_finds_leads_to_a_full_backup(void **state)
+{
+    struct err err;
+
+    (void)state;
+    damage_a_scheduled_incremental_backup();
     pass_ms(15000);
     await_schedule(0);
     assert_int_equal(metric_sum("meridian_backup_verify_failures_total"), 1);
     must(verify_newest(0, &err), &err);
+}
+
+static void damage_that_a_merge_finds_is_reported_before_a_full_backup_too(void **state)
+{
+    const struct backup_order full = {.destination = "main", .full = true};
+    uint64_t job;
+    struct err err;
+
+    (void)state;
+    damage_a_scheduled_incremental_backup();
+    must(backup_start(nodes[0].backups, &full, &(struct txn_patience){0}, &job, &err), &err);
+    (void)await_backup(0, job);
+    pass_ms(15000);
+    await_schedule(0);
+    assert_int_equal(metric_sum("meridian_backup_verify_failures_total"), 1);
 }
 
 static void a_schedule_reports_an_outage_and_leaves_no_gap(void **state)
@@ -647,6 +670,7 @@ int main(int argc, char **argv)
         CASE(without_room_for_changed_keys_a_schedule_scans),
         CASE(a_schedule_verifies_its_full_backups_and_expires_old_ones),
         CASE(damage_that_a_merge_finds_leads_to_a_full_backup),
+        CASE(damage_that_a_merge_finds_is_reported_before_a_full_backup_too),
         CASE(a_schedule_reports_an_outage_and_leaves_no_gap),
         CASE(a_schedule_that_lost_its_history_starts_with_a_full_backup),
     };
