@@ -195,6 +195,25 @@ out:
     return st;
 }
 
+/* A build has no session, so it refuses constants that only one can look up. A table without
+ * partitions needs no build, but a restore of its later partitions would. */
+static enum status check_computable(struct change *c, const struct table *t, struct err *err)
+{
+    struct func_env of_build = *c->env->env;
+    const struct bind_options opts = {.catalog = c->catalog, .env = &of_build, .mem = c->mem};
+    struct row_value *values;
+    struct err why;
+    size_t n;
+
+    of_build.catalog = NULL;
+    if (!ddl_checks_bodies(c) || bind_computed(&opts, t, 0, &values, &n, &why) == ST_OK ||
+        strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
+        return ST_OK;
+    if (err != NULL)
+        *err = why;
+    return ST_REJECT;
+}
+
 static enum status change_add(struct change *c, const void *arg, struct err *err)
 {
     const struct request *q = arg;
@@ -224,8 +243,11 @@ static enum status change_add(struct change *c, const void *arg, struct err *err
     TRY(ddl_take_index_ids(c, copy, 1, &ix->id, err));
     ix->name = s->name != NULL ? s->name : default_name(c, q, copy, ix);
     TRY(ddl_lay_out_index(c, s, copy, ix, err));
-    if (t->partitioning != NULL)
+    if (t->partitioning != NULL) {
+        if (t->partitioning->n == 0)
+            TRY(check_computable(c, copy, err));
         return add_to_partitioned(c, s, copy, ix, err);
+    }
     TRY(ddl_cut_new(c, t, copy, err));
     TRY(ddl_fill_now(c, copy, ix, TABLE_SHARE, &filled, err));
     if (filled)
