@@ -4,6 +4,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
 #include "sql/parse/qualifier.h"
+#include "sql/session/audit_stream.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_past.h"
 #include "sql/session/session_text_rules.h"
@@ -152,13 +153,30 @@ out:
     return st;
 }
 
+/* The functions are recorded as the statements that do the same. */
+static enum status stop_audited(struct session *s, const struct func_stop *what, node_id *out_node,
+                                node_id *out_silent, struct err *err)
+{
+    struct job_stmt job = {JOB_STMT_CANCEL, what->session ? JOB_STMT_OF_SESSION : JOB_STMT_OF_QUERY,
+                           (uint64_t)what->pid};
+    int64_t seq = audit_begin_statement(s, &(struct stmt){.kind = STMT_JOB, .job = &job});
+    enum status st = stop(s, (uint32_t)what->pid, what->session, out_node, out_silent, err);
+    struct err missing;
+
+    if (st == ST_NOTFOUND)
+        audit_end_action(s, seq,
+                         err_set(&missing, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT, "no such session"),
+                         &missing);
+    else
+        audit_end_action(s, seq, st, err);
+    return st;
+}
+
 enum status session_stop_other(void *arg, const struct func_stop *what, bool *out, struct err *err)
 {
     struct session *s = arg;
     node_id node = 0, silent = 0;
-    enum status st = what->pid > 0
-                         ? stop(s, (uint32_t)what->pid, what->session, &node, &silent, err)
-                         : ST_NOTFOUND;
+    enum status st = what->pid > 0 ? stop_audited(s, what, &node, &silent, err) : ST_NOTFOUND;
 
     *out = st == ST_OK;
     if (st == ST_NOTFOUND && silent != 0)
