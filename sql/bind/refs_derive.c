@@ -418,7 +418,7 @@ static void add_domain(struct walker *w, const struct domain *d)
 
 static void add_function_type(struct walker *w, const struct function_type *t)
 {
-    if (t->rows_of != 0)
+    if (t->rows_of != 0 && t->domain == 0)
         add(w, (struct ref){.form = REF_TYPE, .id = t->rows_of});
     else if (!function_type_is_polymorphic(t->type))
         add_type(w, t->type, t->domain, t->domain_items);

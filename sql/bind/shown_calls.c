@@ -41,7 +41,7 @@ static void cast_argument(const struct catalog *c, const struct search_path *pat
     const char *type;
     struct expr *cast;
 
-    if (t->rows_of != 0 || function_type_is_polymorphic(t->type))
+    if ((t->rows_of != 0 && t->domain == 0) || function_type_is_polymorphic(t->type))
         return;
     type = t->domain != 0 ? function_type_text(c, path, t, mem)
                           : names_show_types(c, path, type_spelling(t->type, -1, mem), mem);

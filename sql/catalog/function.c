@@ -171,7 +171,7 @@ const char *function_type_text(const struct catalog *c, const struct search_path
 {
     const struct object *relation = t->rows_of == 0 ? NULL : catalog_object_by_id(c, t->rows_of);
 
-    if (relation != NULL)
+    if (relation != NULL && t->domain == 0)
         return names_show(c, path, relation, mem);
     if (function_type_is_polymorphic(t->type))
         return func_declared(t->type).name;

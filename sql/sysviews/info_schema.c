@@ -760,7 +760,7 @@ static void put_function_type(const struct sink *s, struct datum *data_type,
     const struct column as_column = {
         .type = t->type, .domain = t->domain, .domain_items = t->domain_items};
 
-    if (t->rows_of != 0) {
+    if (t->rows_of != 0 && t->domain == 0) {
         pg_put_text(data_type, "USER-DEFINED");
         put_object(s, udt, catalog_object_by_id(s->from->catalog, t->rows_of));
     } else if (function_type_is_polymorphic(t->type)) {

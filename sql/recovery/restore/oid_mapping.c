@@ -18,7 +18,7 @@ static const char *staging_schema_of(const struct oid_mapping *m, uint32_t id, s
 
 static uint32_t id_of_type(const struct function_type *t)
 {
-    return t->rows_of != 0 ? t->rows_of : t->domain != 0 ? t->domain : type_user_id(t->type);
+    return t->domain != 0 ? t->domain : t->rows_of != 0 ? t->rows_of : type_user_id(t->type);
 }
 
 /* Types are compared by name, since their ids change too. A staged one has another schema. */
