@@ -103,7 +103,8 @@ static const struct object *relation_of_cast(struct binder *b, const struct expr
 
     if (names_type(o->catalog, o->env->path, &e->cast.type, &type, &unknown) != ST_OK)
         return names_row_type(o->catalog, o->env->path, &e->cast.type);
-    if (!type_is_composite(type.type) || o->uses == NULL || !o->uses->of_query || !is_null_cast(e))
+    if (type.domain != 0 || !type_is_composite(type.type) || o->uses == NULL ||
+        !o->uses->of_query || !is_null_cast(e))
         return NULL;
     relation = catalog_object_by_id(o->catalog, type_user_id(type.type));
     return relation->composite == NULL ? relation : NULL;
