@@ -12,7 +12,6 @@
 #include "sql/catalog/oids.h"
 #include "sql/expr/expr_match.h"
 #include "sql/func/agg_within.h"
-#include "sql/parse/parse.h"
 #include "sql/reject.h"
 #include "sql/types/collator.h"
 #include "sql/types/type_ops.h"
@@ -522,21 +521,6 @@ out:
     return st;
 }
 
-/* Earlier releases took "coalesce"(...) and its like for the keywords. They still mean those if no
- * user's function has the name. Returns NULL for any other call. */
-static const struct expr *as_keyword_form(struct binder *b, const struct expr *e)
-{
-    const struct expr_func *f = &e->func;
-    struct expr form = {.pos = e->pos, .depth = e->depth, .list = f->args};
-
-    if (f->schema != NULL || !sql_is_conditional_form(f->name, &form.kind) || f->args.n == 0 ||
-        (form.kind == EXPR_NULLIF && f->args.n != 2))
-        return NULL;
-    /* A definition that is to be stored is rewritten in place, so that it has the keyword. */
-    return b->opts->uses != NULL ? memcpy((struct expr *)(uintptr_t)e, &form, sizeof form)
-                                 : ARENA_COPY(b->mem, &form, 1, 0);
-}
-
 enum status bind_func(struct binder *b, struct block *k, const struct expr *e, struct bx **out,
                       struct err *err)
 {
@@ -551,7 +535,7 @@ enum status bind_func(struct binder *b, struct block *k, const struct expr *e, s
         return bind_procedure_call(b, k, e, out, err);
     if (f->form == FUNC_SET_ITEM)
         return bind_set_item(b, k, e, out, err);
-    if (plain && !call_may_be_users(b, f) && (form = as_keyword_form(b, e)) != NULL)
+    if (plain && !call_may_be_users(b, f) && (form = call_as_keyword_form(b, e)) != NULL)
         return bind_expr(b, k, form, out, err);
     if (plain && call_may_be_users(b, f) && !call_is_users_aggregate(b, f))
         TRY(bind_users_call(b, k, e, &call, err));

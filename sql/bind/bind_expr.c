@@ -1,6 +1,7 @@
 /* Expressions: from the tree as written to functions over slots. */
 #include <stdio.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "sql/bind/bind_hstore.h"
 #include "sql/bind/bind_in.h"
@@ -12,6 +13,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
 #include "sql/limits.h"
+#include "sql/parse/parse.h"
 #include "sql/reject.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/type_name.h"
@@ -487,6 +489,19 @@ static bool compares_across(enum sql_type a, enum sql_type b)
     a = type_kind(a);
     b = type_kind(b);
     return a != b && family[a] != 0 && family[a] == family[b];
+}
+
+const struct expr *call_as_keyword_form(struct binder *b, const struct expr *e)
+{
+    const struct expr_func *f = &e->func;
+    struct expr form = {.pos = e->pos, .depth = e->depth, .list = f->args};
+
+    if (f->schema != NULL || !sql_is_conditional_form(f->name, &form.kind) || f->args.n == 0 ||
+        (form.kind == EXPR_NULLIF && f->args.n != 2))
+        return NULL;
+    /* A definition that is to be stored is rewritten in place, so that it has the keyword. */
+    return b->opts->uses != NULL ? memcpy((struct expr *)(uintptr_t)e, &form, sizeof form)
+                                 : ARENA_COPY(b->mem, &form, 1, 0);
 }
 
 static enum status bind_form(struct binder *b, struct block *k, const struct expr *e,

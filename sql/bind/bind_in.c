@@ -75,8 +75,8 @@ static bool cast_array(const enum sql_type *types, size_t n, enum sql_type to)
     return cast && type_is_array(to);
 }
 
-/* arg IN (items), which share a type that compares with arg's. NULL: they have none in common, or are arrays, which are not
- * cast for this. */
+/* Returns arg IN (items) over a common type. Returns NULL if there is none, or if arrays would have
+ * to be cast to it. */
 static struct bx *in_list(struct binder *b, struct bx *arg, struct bx **items, size_t n, int pos)
 {
     enum sql_type *types = arena_alloc(b->mem, (n + 1) * sizeof *types), type, want[2];
@@ -103,10 +103,8 @@ static struct bx *in_list(struct binder *b, struct bx *arg, struct bx **items, s
     return fits ? e : NULL;
 }
 
-/*
- * arg IN (items), all bound. As PostgreSQL has it, items that do not depend on the row are compared as one type that arg
- * shares, if there are several; any other as `arg = item` is, which may be another type.
- */
+/* As in PostgreSQL, several items that do not depend on the row are compared as one type, which arg
+ * shares. Each other item is compared as in `arg = item`, perhaps as another type. */
 static enum status make_in(struct binder *b, const struct expr *e, struct bx *arg,
                            struct bx **items, struct bx **out, struct err *err)
 {

@@ -187,6 +187,9 @@ struct binder {
 enum status routine_inline(struct binder *b, struct rte *r, struct err *err) MRD_CHECKED;
 
 /* bind_expr.c */
+/* Earlier releases took "coalesce"(...) and its like for the keywords. They still mean those if no
+ * user's function has the name. Returns NULL for any other call. */
+const struct expr *call_as_keyword_form(struct binder *b, const struct expr *e);
 /* Parameter i, from 0 on. */
 struct bx *bx_param(struct binder *b, unsigned i, int pos);
 enum status bind_expr(struct binder *b, struct block *k, const struct expr *e, struct bx **out,

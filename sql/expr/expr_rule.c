@@ -135,14 +135,9 @@ static void print_cast_to(struct printer *p, const struct bx *e, const struct bx
     put_type(p, type, typmod);
 }
 
-static bool is_cast_to_record(const struct bx *e)
-{
-    return e->kind == BX_CAST && type_is_record(e->type) && type_user_id(e->type) == 0;
-}
-
 static void print_cast(struct printer *p, const struct bx *e, bool implicit)
 {
-    if (!is_cast_to_record(e) && (e->cast.context == CAST_EXPLICIT || implicit))
+    if (!bx_is_cast_to_record(e) && (e->cast.context == CAST_EXPLICIT || implicit))
         print_cast_to(p, e, e->cast.arg, e->type, e->cast.arg->type == e->type ? e->typmod : -1);
     else
         print_inside(p, e->cast.arg, e, false);
@@ -209,26 +204,11 @@ static void put_sign(struct printer *p, enum sql_type left, const char *sign)
     buf_printf(p->text.buf, "\"%s\"", sign);
 }
 
-static const struct bx *without_record_casts(const struct bx *e)
-{
-    while (is_cast_to_record(e))
-        e = e->cast.arg;
-    return e;
-}
-
-/* Returns whether it is printed as ROW(...) without a cast. */
-static bool is_bare_row(const struct bx *e)
-{
-    e = without_record_casts(e);
-    return e->kind == BX_FUNC && func_makes_row(e->func.func) && e->func.args[1]->konst.null &&
-           !(type_is_composite(e->type) && e->func.worded);
-}
-
 /* Ends the left operand of a comparison. Without a cast, ROW(...) would be compared field by field,
  * which treats NULL differently than the comparison of records does. */
 static void keep_whole(struct printer *p, const struct bx *left)
 {
-    put(p, is_bare_row(left) ? "::record" : "");
+    put(p, bx_is_bare_row(left) ? "::record" : "");
 }
 
 static void print_binary(struct printer *p, const struct bx *e, const struct bx *left,
@@ -236,7 +216,7 @@ static void print_binary(struct printer *p, const struct bx *e, const struct bx 
 {
     open(p);
     print_inside(p, bx_shown_operand(left), e, true);
-    if (is_bare_row(right) || without_record_casts(right)->kind == BX_SUBQUERY)
+    if (bx_is_bare_row(right) || bx_without_record_casts(right)->kind == BX_SUBQUERY)
         keep_whole(p, left);
     put(p, " ");
     put_sign(p, left->type, sign);

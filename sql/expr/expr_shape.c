@@ -190,3 +190,22 @@ const struct bx *agg_shown_key(const struct bx_agg *a, size_t i)
     }
     return a->order[i].key;
 }
+
+bool bx_is_cast_to_record(const struct bx *e)
+{
+    return e->kind == BX_CAST && type_is_record(e->type) && type_user_id(e->type) == 0;
+}
+
+const struct bx *bx_without_record_casts(const struct bx *e)
+{
+    while (bx_is_cast_to_record(e))
+        e = e->cast.arg;
+    return e;
+}
+
+bool bx_is_bare_row(const struct bx *e)
+{
+    e = bx_without_record_casts(e);
+    return e->kind == BX_FUNC && func_makes_row(e->func.func) && e->func.args[1]->konst.null &&
+           !(type_is_composite(e->type) && e->func.worded);
+}

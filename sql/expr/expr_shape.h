@@ -34,5 +34,9 @@ const struct bx *agg_shown_key(const struct bx_agg *a, size_t i);
 bool in_list_is_like_array(const struct bx *e);
 /* Are its argument and all its items cast from one type, so that the array can be cast instead? */
 bool in_list_is_cast_whole(const struct bx *e);
+bool bx_is_cast_to_record(const struct bx *e);
+const struct bx *bx_without_record_casts(const struct bx *e);
+/* Returns whether it is printed as ROW(...) without a cast. */
+bool bx_is_bare_row(const struct bx *e);
 
 #endif

@@ -448,7 +448,7 @@ out:
     return st;
 }
 
-/* Shows the folders of the cluster's other databases that had this name, which RESTORE finds too. */
+/* Shows the folders of other databases that had this name here, which RESTORE finds too. */
 static enum status show_namesakes(struct shown_backups *all, const struct backup_folder *own,
                                   const char *name, const struct ancestry *of, const char *chosen,
                                   struct err *err)

@@ -91,10 +91,17 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix);
 void dump_complete_table(const struct dumper *d, const struct object *o);
 void dump_attach(const struct dumper *d, const struct object *o);
-void dump_foreign_keys(const struct dumper *d, const struct object *o);
 void dump_expiry(const struct dumper *d, const struct object *o);
 /* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
 bool dump_is_attached(const struct dumper *d, const struct table *t);
+bool dump_omits_key(const struct dumper *d, const struct foreign_key *key);
+void dump_add_constraint(const struct dumper *d, const struct object *o, const struct constraint *k,
+                         struct dump_statement statement);
+void dump_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
+                             const char *name, struct dump_statement statement);
+
+/* dump_foreign_keys.c */
+void dump_foreign_keys(const struct dumper *d, const struct object *o);
 
 /* dump_object.c */
 void dump_create_object(const struct dumper *d, const struct object *o);

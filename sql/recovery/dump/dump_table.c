@@ -50,7 +50,7 @@ static bool is_copied(const void *dumper, uint32_t id)
     return d->o->detach_partitions && dump_is_printed(d, id);
 }
 
-static bool is_omitted(const struct dumper *d, const struct foreign_key *key)
+bool dump_omits_key(const struct dumper *d, const struct foreign_key *key)
 {
     bool is_skipped = d->o->n_skipped > 0 && dump_is_printed(d, key->parent); /* or a part of it */
 
@@ -65,7 +65,7 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
 {
     for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
         if (k->kind == CONSTRAINT_FOREIGN_KEY && k->foreign->interleaved)
-            return is_omitted(d, k->foreign) ? NULL : k;
+            return dump_omits_key(d, k->foreign) ? NULL : k;
     }
     return NULL;
 }
@@ -346,8 +346,8 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     }
 }
 
-static void put_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
-                                   const char *name, struct dump_statement statement)
+void dump_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
+                             const char *name, struct dump_statement statement)
 {
     const char *text = dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, id));
 
@@ -358,8 +358,8 @@ static void put_constraint_comment(const struct dumper *d, const struct object *
     d->o->emit(d->o->arg, &statement);
 }
 
-static void add_constraint(const struct dumper *d, const struct object *o,
-                           const struct constraint *k, struct dump_statement statement)
+void dump_add_constraint(const struct dumper *d, const struct object *o, const struct constraint *k,
+                         struct dump_statement statement)
 {
     statement.sql =
         arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
@@ -481,7 +481,7 @@ static void add_exclusion(const struct dumper *d, const struct object *o, const 
         arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
                      dump_ident(ix->name, d->mem),
                      pg_exclusion_text(&d->text, o->table, ix, buf_finish(&zone, d->mem))));
-    put_constraint_comment(d, o, ix->id, ix->name, about_index(d, o, ix));
+    dump_constraint_comment(d, o, ix->id, ix->name, about_index(d, o, ix));
 }
 
 /* Unlike pg_index_text(), it carries no option that only pg_dump needs. */
@@ -540,7 +540,7 @@ static void put_indexes(const struct dumper *d, const struct object *o)
         if (!is_finished(d, t, ix))
             continue;
         if (dump_is_key(t, ix))
-            put_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
+            dump_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
         if (text != NULL)
             emit_for_index(d, o, ix,
@@ -661,10 +661,10 @@ void dump_complete_table(const struct dumper *d, const struct object *o)
         if (constraint_is_tentative(k))
             continue;
         if (postponed[t->n_columns + i])
-            add_constraint(d, o, k, about_part(d, o, PART_CONSTRAINT, i));
+            dump_add_constraint(d, o, k, about_part(d, o, PART_CONSTRAINT, i));
         if (k->kind == CONSTRAINT_CHECK ? !dump_is_lost(d, o, PART_CONSTRAINT, i)
                                         : k == interleaving(d, t))
-            put_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
+            dump_constraint_comment(d, o, k->id, k->name, about_part(d, o, PART_CONSTRAINT, i));
     }
     put_indexes(d, o);
     put_deferred_interleaving(d, o);
@@ -687,96 +687,6 @@ void dump_attach(const struct dumper *d, const struct object *o)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
                   dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
                   dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
-}
-
-static bool has_printed_partition(const struct dumper *d, uint32_t table)
-{
-    const struct partitioning *p = catalog_table_by_id(d->catalog, table)->partitioning;
-
-    for (size_t i = 0; p != NULL && i < p->n; i++) {
-        if (dump_is_printed(d, p->items[i].table) || has_printed_partition(d, p->items[i].table))
-            return true;
-    }
-    return false;
-}
-
-/* Once the partition stands alone, the table above it lacks the rows that the key refers to. */
-static bool refers_to_former_tree(const struct dumper *d, const struct table *t,
-                                  const struct foreign_key *key)
-{
-    if (d->o->detach_partitions && d->o->attaches_later && !dump_is_printed(d, key->parent) &&
-        has_printed_partition(d, key->parent))
-        return true;
-    while (t != NULL && t->id != key->parent)
-        t = partition_parent(d->catalog, t);
-    return t != NULL && d->o->detach_partitions && !dump_is_printed(d, t->id);
-}
-
-/* Returns the table's partition at this position if it is printed, else NULL. */
-static const struct object *printed_partition(const struct dumper *d, const struct table *t,
-                                              size_t at)
-{
-    uint32_t id = t->partitioning->items[at].table;
-
-    return dump_is_printed(d, id) ? catalog_object_by_id(d->catalog, id) : NULL;
-}
-
-/* A new key adopts an equal one of each partition. So a partition's copy that has its own name or
- * a comment comes just before it. `above` is the key that `k` is inherited from, or NULL. */
-static void put_foreign_key(const struct dumper *d, const struct object *o,
-                            const struct constraint *k, const struct constraint *above)
-{
-    const struct table *t = o->table;
-    const struct dump_statement about = {.part = DUMP_FOREIGN_KEY, .table = t, .constraint = k};
-
-    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
-        const struct object *partition = printed_partition(d, t, i);
-        const struct constraint *copy =
-            partition != NULL ? partition_constraint(partition->table, k) : NULL;
-
-        if (copy != NULL)
-            put_foreign_key(d, partition, copy, k);
-    }
-    if (above != NULL && strcmp(k->name, above->name) == 0 &&
-        dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, k->id)) == NULL)
-        return;
-    add_constraint(d, o, k, about);
-    put_constraint_comment(d, o, k->id, k->name, about);
-}
-
-static void put_table_key(const struct dumper *d, const struct object *o,
-                          const struct constraint *k)
-{
-    if (k->kind == CONSTRAINT_FOREIGN_KEY && !k->foreign->interleaved &&
-        !constraint_is_tentative(k) && !is_omitted(d, k->foreign) &&
-        !refers_to_former_tree(d, o->table, k->foreign))
-        put_foreign_key(d, o, k, NULL);
-}
-
-/* A partition's own keys follow those of the table above it, or these would adopt them. */
-static void put_foreign_keys(const struct dumper *d, const struct object *o)
-{
-    const struct table *t = o->table;
-
-    for (size_t i = 0; !dump_is_attached(d, t) && i < t->n_constraints; i++) {
-        if (t->constraints[i].parent_id != 0)
-            put_table_key(d, o, &t->constraints[i]);
-    }
-    for (size_t i = 0; i < t->n_constraints; i++) {
-        if (t->constraints[i].parent_id == 0)
-            put_table_key(d, o, &t->constraints[i]);
-    }
-    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
-        if (printed_partition(d, t, i) != NULL)
-            put_foreign_keys(d, printed_partition(d, t, i));
-    }
-}
-
-void dump_foreign_keys(const struct dumper *d, const struct object *o)
-{
-    if (o->table != NULL &&
-        (o->table->partition_of == 0 || !dump_is_printed(d, o->table->partition_of)))
-        put_foreign_keys(d, o);
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)
