@@ -182,12 +182,12 @@ static enum status open_admitted(struct sql_database *db, const struct session_o
     session_stats_open(s);
     session_objectives_open(s, opts);
     s->env.row_numbers = row_numbers_new(rng_next(s->rng));
+    s->replication = opts->replication;
     if (!opts->is_proxy)
         session_begin_settings(s, opts->application_name);
     session_begin_mode(s);
     s->env.regex = func_regex_new();
     session_open_activity(s, opts);
-    s->replication = opts->replication;
     st = db->hooks->open(s, err);
     if (st == ST_OK)
         *out = s;

@@ -273,6 +273,8 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
             continue;
         if (strcasecmp(o->name + n, "session_authorization") == 0) /* as in PostgreSQL */
             continue;
+        if (s->replication && of == s->database && strcasecmp(o->name + n, "role") == 0)
+            continue; /* the database's owner could take the right to replicate away with it */
         if (is_guarded && !setting_affects_values(o->name + n))
             continue;
         name = converts ? shared_text_to_bytes(o->name + n, &mem) : o->name + n;

@@ -528,6 +528,7 @@ def privileges():
                  f"pg_logical_slot_peek_binary_changes('{NAME}', NULL, NULL)"]:
         expect(sqlstate(plain.run, f"SELECT {call}"), "42501")
     expect(sqlstate(plain.run, "IDENTIFY_SYSTEM"), "42601")
+    sql.run(f"GRANT plain TO replicator; ALTER DATABASE {NAME} SET role = plain")
     stream = follow(user="replicator")
     expect(replicate(stream, "INSERT INTO t VALUES (1)"), ["I t N(1)"])
     sql.run("ALTER ROLE replicator NOREPLICATION")
