@@ -1,4 +1,5 @@
 /* Owners, and the GRANT and REVOKE statements that turn a new object's privileges into its own. */
+#include "base/arena_array.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/recovery/dump/dump_int.h"
@@ -144,11 +145,35 @@ static struct grant_target target_of(const struct dumper *d, const struct object
                                  .wanted = rights_list(o, room + RIGHTS_DEFAULT_MAX)};
 }
 
+static unsigned options_of(const struct acl *acl, uint32_t role)
+{
+    unsigned options = 0;
+
+    for (size_t i = 0; i < acl->n; i++)
+        options |= acl->items[i].grantee == role ? acl->items[i].options : 0;
+    return options;
+}
+
+/* As in PostgreSQL, a column keeps a privilege when its grantor loses the option on the table. No
+ * statement of that role could grant it again, so the owner does. */
+static struct acl with_able_grantors(const struct acl *column, const struct acl *table,
+                                     uint32_t owner, struct arena *mem)
+{
+    struct acl_item *items = ARENA_COPY(mem, column->items, column->n, 1);
+
+    for (struct acl_item *a = items; a < items + column->n; a++) {
+        if ((a->rights & ~(options_of(table, a->grantor) | options_of(column, a->grantor))) != 0)
+            a->grantor = owner;
+    }
+    return (struct acl){.items = items, .n = column->n};
+}
+
 void dump_privileges(const struct dumper *d, const struct object *o)
 {
     size_t n;
     const struct column *columns = object_columns(o, &n);
     struct grant_target t;
+    struct acl of_table;
 
     if (rights_of_kind(o->kind) == 0 || d->o->omit_privileges)
         return;
@@ -159,6 +184,7 @@ void dump_privileges(const struct dumper *d, const struct object *o)
                                                                                 : dump_keyword(o),
                                dump_name(d, o)));
     put_acl(d, &t);
+    of_table = t.wanted;
     t.initial.n = 0;
     t.all = rights_of_kind(OBJECT_COLUMN);
     for (size_t i = 0; i < n; i++) {
@@ -167,7 +193,7 @@ void dump_privileges(const struct dumper *d, const struct object *o)
         if (column == NULL || column->acl == NULL)
             continue;
         t.column = arena_printf(d->mem, " (%s)", dump_ident(columns[i].name, d->mem));
-        t.wanted = *column->acl;
+        t.wanted = with_able_grantors(column->acl, &of_table, o->owner, d->mem);
         put_acl(d, &t);
     }
 }
