@@ -261,6 +261,14 @@ static enum status take(struct change *c, const struct grant_stmt *s, const stru
     return ST_OK;
 }
 
+/* A restore states each grantor, because grants and revocations can leave a list that no order of
+ * grants alone would give again. */
+static bool copies_grant(const struct change *c, const struct grant_stmt *s)
+{
+    return s->grantor != NULL && s->act == GRANT_GIVE && !s->defaults && !ddl_checks_bodies(c) &&
+           roles_is_superuser(c->catalog, role_of(c));
+}
+
 enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, const struct object *o,
                               unsigned rights, struct err *err)
 {
@@ -270,6 +278,12 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
     struct list l = list_of(c, o);
     enum status st = ST_OK;
 
+    if (copies_grant(c, s)) {
+        const struct object *stated;
+
+        TRY(ddl_find_role(c, s->grantor, &stated, err));
+        grantor = stated->id;
+    }
     TRY(check_grantable(c, &held, rights, grantable, s->act == GRANT_TAKE, err));
     rights &= grantable;
     for (size_t i = 0; i < s->roles.n && rights != 0; i++) {
@@ -288,7 +302,7 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
             TRY(take(c, s, o, &l, &(struct acl_item){grantee, grantor, rights, rights}, err));
             continue;
         }
-        if (s->option && grantor != o->owner)
+        if (s->option && grantor != o->owner && !copies_grant(c, s))
             TRY(check_not_circular(c, o, &l, &(struct acl_item){grantee, grantor, rights, rights},
                                    err));
         a = need_item(c, &l, grantee, grantor);
@@ -701,7 +715,7 @@ enum status ddl_grant(struct change *c, const void *stmt, struct err *err)
 
     if (s->act == OWNED_REASSIGN || s->act == OWNED_DROP)
         return change_owned(c, s, err);
-    if (s->grantor != NULL)
+    if (s->grantor != NULL && !copies_grant(c, s))
         TRY(check_grantor(c, s->grantor, err));
     if (s->defaults)
         return ddl_default_rights(c, s, err);

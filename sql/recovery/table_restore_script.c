@@ -76,6 +76,7 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .mem = &run->mem,
                                  .carry_residency = true,
                                  .rows_follow = true,
+                                 .states_grantors = true,
                                  .distrusts_code = r->skip_check,
                                  .detach_partitions = true,
                                  .attaches_later = r->dependents,

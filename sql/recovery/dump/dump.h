@@ -49,6 +49,7 @@ struct dump_options {
     /* Prints INTERLEAVE IN for indexes. Without it they follow the default wherever they land. */
     bool names_index_parents;
     bool omit_privileges; /* objects keep those of a new one */
+    bool states_grantors; /* with GRANTED BY; otherwise each grantor runs its GRANT */
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
     bool attaches_later; /* so all foreign keys to its partitioned table are left out until then */

@@ -61,15 +61,18 @@ static void put_grant(const struct dumper *d, const struct grant_target *t,
                       const struct acl_item *a)
 {
     const unsigned sets[] = {a->rights & ~a->options, a->options};
-    bool as_grantor = a->grantor != t->owner;
+    bool as_grantor = a->grantor != t->owner && !d->o->states_grantors;
+    const char *by = a->grantor != t->owner && d->o->states_grantors
+                         ? arena_printf(d->mem, " GRANTED BY %s", dump_role(d, a->grantor))
+                         : "";
 
     if (as_grantor)
         dump_emit(d, t->part, "SET ROLE %s", dump_role(d, a->grantor));
     for (size_t i = 0; i < 2; i++) {
         if (sets[i] != 0)
-            dump_emit(d, t->part, "%sGRANT %s ON %s TO %s%s", t->prefix,
+            dump_emit(d, t->part, "%sGRANT %s ON %s TO %s%s%s", t->prefix,
                       privilege_list(d, t, sets[i]), t->on, dump_role(d, a->grantee),
-                      i == 1 ? " WITH GRANT OPTION" : "");
+                      i == 1 ? " WITH GRANT OPTION" : "", by);
     }
     if (as_grantor)
         dump_emit(d, t->part, "RESET ROLE");
@@ -193,7 +196,9 @@ void dump_privileges(const struct dumper *d, const struct object *o)
         if (column == NULL || column->acl == NULL)
             continue;
         t.column = arena_printf(d->mem, " (%s)", dump_ident(columns[i].name, d->mem));
-        t.wanted = with_able_grantors(column->acl, &of_table, o->owner, d->mem);
+        t.wanted = d->o->states_grantors
+                       ? *column->acl
+                       : with_able_grantors(column->acl, &of_table, o->owner, d->mem);
         put_acl(d, &t);
     }
 }
