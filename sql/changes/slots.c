@@ -286,6 +286,7 @@ void slots_close(struct session *s)
         const struct slot_table table = {s->db->opts.space, brief_patience()};
 
         ASSERT(s->slots->row.temporary);
+        audit_end_action(s, audit_begin_slot(s, "slot.drop", s->slots->row.name), ST_OK, NULL);
         if (slot_row_delete(table, &s->slots->row, NULL) != ST_OK) /* it no longer counts */
             log_event(s->db->opts.log, LOG_DEBUG, "replication.slot_abandoned", "slot=%s",
                       s->slots->row.name);
