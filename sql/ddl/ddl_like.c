@@ -275,16 +275,20 @@ out:
 static enum status copy_index_texts(struct change *c, const struct table *of, const struct table *t,
                                     enum object_kind kind, struct err *err)
 {
+    bool is_taken[CATALOG_INDEXES_MAX] = {}; /* equal indexes are copied in their order */
     enum status st = ST_OK;
 
     for (size_t i = 0; i < of->n_indexes; i++) {
         size_t k = 0;
 
-        while (k < t->n_indexes && !is_copy(t, &t->indexes[k], of, &of->indexes[i]))
+        while (k < t->n_indexes &&
+               (is_taken[k] || !is_copy(t, &t->indexes[k], of, &of->indexes[i])))
             k++;
-        if (k < t->n_indexes)
-            TRY(copy_text(c, of->id, ddl_index_key(c, kind, of->indexes[i].id), t,
-                          ddl_index_key(c, kind, t->indexes[k].id), err));
+        if (k == t->n_indexes)
+            continue;
+        is_taken[k] = true;
+        TRY(copy_text(c, of->id, ddl_index_key(c, kind, of->indexes[i].id), t,
+                      ddl_index_key(c, kind, t->indexes[k].id), err));
     }
 out:
     return st;
