@@ -92,6 +92,8 @@ static void add_needs(struct pending_version *p, const struct object *o, struct 
         if (target != NULL && is_needed_by_pg_dump(o, r))
             uses_add(io, target->id);
     }
+    if (o->table != NULL && table_interleaving(o->table) != NULL) /* CREATE TABLE names it */
+        uses_add(io, table_interleaving(o->table)->foreign->parent);
 }
 
 static bool needs_itself(struct pending_version *p, const struct object *domain)
