@@ -556,10 +556,11 @@ struct bind_options {
     bool by_names;       /* the body of a function that is kept as a string */
     bool stored;         /* code whose result an index or a generated column holds */
     bool as_in_job;      /* the bodies of functions resolve names without the search path */
-    bool as_written;     /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
-    bool of_bytes;       /* the catalog holds all databases, and this is for one in SQL_ASCII */
-    bool loading;        /* for a dump or restore to store; views are hollow, so never run it */
-    bool lenient;        /* only `uses` are needed: an expression that fails counts as NULL */
+    const struct computed_table *computing; /* see bind_computed() */
+    bool as_written; /* nothing is computed ahead: the result is to be printed (expr_rule.h) */
+    bool of_bytes;   /* the catalog holds all databases, and this is for one in SQL_ASCII */
+    bool loading;    /* for a dump or restore to store; views are hollow, so never run it */
+    bool lenient;    /* only `uses` are needed: an expression that fails counts as NULL */
 };
 
 static inline bool bind_stores_bytes(const struct bind_options *opts)

@@ -100,6 +100,7 @@ static void body_init(struct body *body, struct binder *b, const struct routine_
         .catalog = b->opts->catalog,
         .env = body_env(b, use),
         .stored = use->stored,
+        .computing = b->opts->computing,
         .of_bytes = catalog_stores_bytes(b->opts->catalog, use->object->schema),
         .staging = is_staging_name(schema) ? schema : NULL,
         .by_names = f->form == BODY_STRING,

@@ -225,6 +225,25 @@ static int unguarded_first(const void *a, const void *b)
     return x->column - y->column;
 }
 
+/* The tables whose index expressions are being bound, from the innermost. */
+struct computed_table {
+    uint32_t id;
+    const struct computed_table *outer;
+};
+
+/* Reading a table binds its indexes' functions, which may read it again. Unlike the end of the
+ * stack, this error is kept with the function, so it stops only a statement that calls it. */
+static enum status check_not_computing(const struct computed_table *all, const struct table *t,
+                                       struct err *err)
+{
+    while (all != NULL && all->id != t->id)
+        all = all->outer;
+    if (all == NULL)
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INVALID_OBJECT_DEFINITION,
+                   "an index of table \"%s\" calls a function that reads that table", t->name);
+}
+
 enum status bind_computed(const struct bind_options *opts, const struct table *t, unsigned slot,
                           struct row_value **out, size_t *out_n, struct err *err)
 {
@@ -240,6 +259,8 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     size_t n = 0;
     enum status st = ST_OK;
 
+    TRY(check_not_computing(opts->computing, t, err));
+    own.computing = ARENA_COPY(opts->mem, (&(struct computed_table){t->id, opts->computing}), 1, 0);
     env.style = NULL; /* constants are computed as rules_value() does it */
     row_binder_at(&r, &own, t, slot, CLAUSE_INDEX);
     for (uint16_t i = 0; i < t->n_columns; i++) {

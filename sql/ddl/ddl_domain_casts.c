@@ -241,8 +241,8 @@ static enum status judge_failure(const struct validation *v, const struct table 
                            "to the domain.");
 }
 
-static bool binds_in_job(const struct change *c, const struct catalog *catalog,
-                         const struct table *t, struct err *why)
+bool ddl_binds_in_job(const struct change *c, const struct catalog *catalog, const struct table *t,
+                      struct err *why)
 {
     struct func_env env = *c->env->env;
     const struct bind_options opts = {.catalog = catalog, .env = &env, .mem = c->mem};
@@ -260,9 +260,9 @@ static enum status check_rebuildable(const struct validation *v, const struct ta
 {
     struct err why;
 
-    if (binds_in_job(v->c, v->after, t, &why) ||
+    if (ddl_binds_in_job(v->c, v->after, t, &why) ||
         strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0 ||
-        !binds_in_job(v->c, v->c->catalog, t, NULL))
+        !ddl_binds_in_job(v->c, v->c->catalog, t, NULL))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                   "an index of table \"%s\" cannot compute the new constraint of domain \"%s\"",
@@ -292,7 +292,7 @@ enum status ddl_validate_domain_casts(struct change *c, const struct object *dom
         const struct table *t = c->catalog->tables[i];
         bool bounds_too, is_affected;
 
-        if (catalog_is_temp(t->id) || t->partitioning != NULL)
+        if (catalog_is_temp(t->id) || (t->partitioning != NULL && t->partitioning->n > 0))
             continue;
         watching = ddl_begin_search(c);
         bounds_too = has_affected_bounds(&v, t);
@@ -303,6 +303,8 @@ enum status ddl_validate_domain_casts(struct change *c, const struct object *dom
         if (v.after == NULL)
             TRY(ddl_catalog_so_far(c, &v.after, err));
         TRY(check_rebuildable(&v, t, err));
+        if (t->partitioning != NULL) /* its later partitions need only that */
+            continue;
         st = validate_table(&v, t, bounds_too, err);
         if (st == ST_REJECT)
             st = judge_failure(&v, t, err);

@@ -199,14 +199,9 @@ out:
  * partitions needs no build, but a restore of its later partitions would. */
 static enum status check_computable(struct change *c, const struct table *t, struct err *err)
 {
-    struct func_env of_build = *c->env->env;
-    const struct bind_options opts = {.catalog = c->catalog, .env = &of_build, .mem = c->mem};
-    struct row_value *values;
     struct err why;
-    size_t n;
 
-    of_build.catalog = NULL;
-    if (!ddl_checks_bodies(c) || bind_computed(&opts, t, 0, &values, &n, &why) == ST_OK ||
+    if (!ddl_checks_bodies(c) || ddl_binds_in_job(c, c->catalog, t, &why) ||
         strcmp(why.sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) != 0)
         return ST_OK;
     if (err != NULL)

@@ -186,6 +186,8 @@ struct dump_options restore_dump_options(struct restore_run *run);
 const struct object **restore_named_objects(struct restore_run *run, size_t *out_n);
 
 /* table_restore_verify.c: RT9 */
+/* Returns the text for a warning: on one line, cut, and without the staging schemas. */
+const char *restore_on_one_line(struct restore_run *run, const char *text);
 typedef bool (*restore_omitted_fn)(const void *arg, const struct dump_statement *statement);
 /* Warns of each difference, except in the statements of `named` that were left out. 42725 if
  * a call has found another overload. */

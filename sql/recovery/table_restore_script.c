@@ -1,6 +1,7 @@
 #include "sql/recovery/table_restore_script.h"
 
 #include "base/reason.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -143,6 +144,8 @@ enum status script_print(struct staged *g, struct err *err)
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;
+    /* See omit_mixed_detail(). */
+    o.postpones_table_parts = r->n_schemas > 0 && r->new_schema != NULL;
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
     o.arg = g;
@@ -442,6 +445,29 @@ static bool omit_part(const struct staged *g, const struct dump_statement *faile
     return true;
 }
 
+/* A copy has types of its own, which the originals' functions and domains do not take. Such an
+ * error names the staging schema. What completes an omitted detail then finds nothing. */
+static bool omit_mixed_detail(const struct staged *g, const struct dump_statement *failed,
+                              const struct err *why)
+{
+    const struct restore_spec *r = &g->run->request;
+    bool follows_omitted = false;
+
+    if (!failed->is_detail || r->kind != RESTORE_TABLES ||
+        (r->new_schema == NULL && r->new_name == NULL) || strncmp(why->sqlstate, "42", 2) != 0)
+        return false;
+    for (const struct dump_statement *s = g->script.items; s < failed; s++)
+        follows_omitted |= s->is_detail && s->sql[0] == '\0';
+    if (strstr(why->msg, RESTORE_STAGING_PREFIX) != NULL)
+        restore_warn(g->run, "the copy cannot have %s: %s",
+                     restore_on_one_line(g->run, failed->sql),
+                     restore_on_one_line(g->run, why->msg));
+    else if (!follows_omitted || strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
+        return false;
+    g->script.items[failed - g->script.items].sql = "";
+    return true;
+}
+
 /* A type holds no rows, so it is left out with the view or function that it needs. A table that
  * uses the type still fails the restore. */
 static bool is_type_of_omitted(const struct restore_run *run, const struct object *o)
@@ -467,6 +493,11 @@ bool script_omit_failed(struct script_part *part, const struct err *why)
 
     if (o != NULL &&
         (script_omit_index(g, part->failed, why) || close_failed_policy(g, part->failed, why))) {
+        part->failed = NULL;
+        return true;
+    }
+    if (part->failed != NULL && (o == NULL || !is_optional(o)) &&
+        omit_mixed_detail(g, part->failed, why)) {
         part->failed = NULL;
         return true;
     }

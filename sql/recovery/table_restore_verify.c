@@ -156,7 +156,7 @@ static void print_side(struct side *side, struct catalog *c, const struct object
     session_leave_catalog(run->session, &saved);
 }
 
-static const char *on_one_line(struct restore_run *run, const char *text)
+const char *restore_on_one_line(struct restore_run *run, const char *text)
 {
     struct buf line = {0};
     const char *staging = arena_printf(&run->mem, "%s_", staging_database(run->job, &run->mem));
@@ -178,7 +178,7 @@ static const char *on_one_line(struct restore_run *run, const char *text)
 static void warn_of_difference(void *run, const char *text, bool is_restored)
 {
     restore_warn(run, "a definition differs; only the %s has: %s",
-                 is_restored ? "restored schema" : "source", on_one_line(run, text));
+                 is_restored ? "restored schema" : "source", restore_on_one_line(run, text));
 }
 
 static int by_text(const void *a, const void *b)
@@ -217,7 +217,7 @@ static enum status refuse_call(struct restore_run *run, const char *call, const 
                                struct err *err)
 {
     (void)err_set(err, ST_REJECT, SQLSTATE_AMBIGUOUS_FUNCTION, "%s would %s",
-                  on_one_line(run, call), as);
+                  restore_on_one_line(run, call), as);
     return err_hint(err, "Rename the other overload until the caller is restored. If both are "
                          "restored, first restore the database WITH (skip = 'caller').");
 }

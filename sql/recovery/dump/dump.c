@@ -172,13 +172,19 @@ static bool is_left_with_parent(const struct dumper *d, const struct object *o,
     return trigger != NULL && trigger->trigger->inherited;
 }
 
+static void emit_detail(const struct dumper *d, const char *sql)
+{
+    d->o->emit(d->o->arg,
+               &(struct dump_statement){.sql = sql, .of = *d->current, .is_detail = true});
+}
+
 static void put_triggers(const struct dumper *d, const struct object *o)
 {
     struct trigger_list all = triggers_of(d->catalog, o->id);
 
     for (size_t i = 0; i < all.n; i++) {
         if (!all.items[i]->trigger->inherited)
-            dump_emit(d, DUMP_DEFINITION, "%s", pg_trigger_text(&d->text, all.items[i]));
+            emit_detail(d, arena_strdup(d->mem, pg_trigger_text(&d->text, all.items[i])));
     }
 }
 
@@ -213,10 +219,10 @@ static void complete_triggers(const struct dumper *d, const struct object *o)
         if (is_left_with_parent(d, o, t))
             continue;
         if (t->trigger->state != TRIGGER_ON_ORIGIN)
-            dump_emit(d, DUMP_DEFINITION, "%s", dump_trigger_state(d->catalog, o, t, d->mem));
+            emit_detail(d, dump_trigger_state(d->catalog, o, t, d->mem));
         if (text != NULL)
-            dump_emit(d, DUMP_DEFINITION, "COMMENT ON TRIGGER %s ON %s IS %s", name,
-                      dump_name(d, o), text);
+            emit_detail(d, arena_printf(d->mem, "COMMENT ON TRIGGER %s ON %s IS %s", name,
+                                        dump_name(d, o), text));
     }
 }
 

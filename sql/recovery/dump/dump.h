@@ -30,6 +30,7 @@ struct dump_statement {
     const struct index *index;
     const struct object *of;     /* what it creates or completes; may be NULL for other parts */
     const struct object *policy; /* the one that it creates; or NULL */
+    bool is_detail; /* it is about a trigger, default or check, without which the rows can exist */
     bool is_stand_in; /* a later CREATE OR REPLACE gives the function or view its query */
 };
 
@@ -55,8 +56,9 @@ struct dump_options {
     bool attaches_later; /* so all foreign keys to its partitioned table are left out until then */
     /* Otherwise a domain's default and checks are added later only if the order of ids asks it. */
     bool postpones_domain_parts;
-    bool rows_follow;    /* a populated materialized view is created empty, but readable */
-    bool distrusts_code; /* every index that runs a user's code is a DUMP_LATE_INDEX */
+    bool postpones_table_parts; /* likewise for a table's defaults and checks */
+    bool rows_follow;           /* a populated materialized view is created empty, but readable */
+    bool distrusts_code;        /* every index that runs a user's code is a DUMP_LATE_INDEX */
     /* So is one with a function that its table's owner may not run. Gets `arg`; may be NULL. */
     bool (*may_execute)(void *arg, uint32_t role, const struct object *function);
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */

@@ -133,7 +133,7 @@ static void put_column(const struct dumper *d, struct buf *out, const struct obj
         buf_printf(out, " GENERATED ALWAYS AS (%s) STORED", pg_default_text(&d->text, t, c));
     } else if (c->generated_sql == NULL && pg_has_default(c) &&
                !dump_is_lost(d, o, PART_DEFAULT, i)) {
-        *postponed = !dump_is_ready(d, o, PART_DEFAULT, i);
+        *postponed = d->o->postpones_table_parts || !dump_is_ready(d, o, PART_DEFAULT, i);
         if (!*postponed)
             buf_printf(out, " DEFAULT %s", pg_default_text(&d->text, t, c));
     }
@@ -184,7 +184,8 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
             dump_is_lost(d, o, PART_CONSTRAINT, i))
             continue;
         /* CREATE TABLE ignores NOT VALID. */
-        postponed[i] = k->not_valid || !dump_is_ready(d, o, PART_CONSTRAINT, i);
+        postponed[i] =
+            k->not_valid || d->o->postpones_table_parts || !dump_is_ready(d, o, PART_CONSTRAINT, i);
         if (postponed[i])
             continue;
         begin_element(out);
@@ -630,7 +631,9 @@ static struct dump_statement about_part(const struct dumper *d, const struct obj
                 .constraint = part == PART_CONSTRAINT ? &o->table->constraints[at] : NULL,
                 .of = o};
     }
-    return (struct dump_statement){.of = part == PART_DEFAULT ? o : NULL};
+    return (struct dump_statement){.of = part == PART_DEFAULT ? o : NULL,
+                                   .is_detail = part == PART_DEFAULT ||
+                                                o->table->constraints[at].kind == CONSTRAINT_CHECK};
 }
 
 static void set_default(const struct dumper *d, const struct object *o, size_t i)
