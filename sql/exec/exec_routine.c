@@ -308,7 +308,7 @@ enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, str
 static enum status plan_step(const struct bind_options *o, const struct bound *b,
                              const struct statement_plan **out, struct err *err)
 {
-    struct plan_options opts = {o->catalog, o->env, o->statistics, o->mem, NULL};
+    struct plan_options opts = {o->catalog, o->env, o->statistics, o->mem, NULL, o->computing};
     struct statement_plan *plan = arena_zalloc(o->mem, sizeof *plan);
     enum status st = plan_stmt(&opts, b, plan, err);
 

@@ -272,6 +272,7 @@ struct plan_options {
     struct stats_cache *statistics; /* NULL: nothing is known of the data */
     struct arena *mem;
     const struct datum *params; /* borrowed by the plan, which is good for them only; NULL: any */
+    const struct computed_table *computing; /* as in bind_options */
 };
 
 /* All of the index? */

@@ -34,8 +34,10 @@ static const struct partitioning *partitioning_of(const struct rte *r)
 
 static enum status new_member(struct planner *p, const struct rte *r, size_t i, struct rte **out)
 {
-    const struct bind_options opts = {
-        .catalog = p->opts->catalog, .env = p->opts->env, .mem = p->mem};
+    const struct bind_options opts = {.catalog = p->opts->catalog,
+                                      .env = p->opts->env,
+                                      .mem = p->mem,
+                                      .computing = p->opts->computing};
     struct rte *m = arena_alloc(p->mem, sizeof *m);
     enum status st;
 
