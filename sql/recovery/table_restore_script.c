@@ -1,7 +1,6 @@
 #include "sql/recovery/table_restore_script.h"
 
 #include "base/reason.h"
-#include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
@@ -445,8 +444,15 @@ static bool omit_part(const struct staged *g, const struct dump_statement *faile
     return true;
 }
 
-/* A copy has types of its own, which the originals' functions and domains do not take. Such an
- * error names the staging schema. What completes an omitted detail then finds nothing. */
+static bool is_type_error(const struct err *why)
+{
+    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_CANNOT_COERCE) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0;
+}
+
+/* A copy has types of its own, which the originals' functions and domains do not take. What
+ * completes an omitted detail then finds nothing. */
 static bool omit_mixed_detail(const struct staged *g, const struct dump_statement *failed,
                               const struct err *why)
 {
@@ -454,11 +460,11 @@ static bool omit_mixed_detail(const struct staged *g, const struct dump_statemen
     bool follows_omitted = false;
 
     if (!failed->is_detail || r->kind != RESTORE_TABLES ||
-        (r->new_schema == NULL && r->new_name == NULL) || strncmp(why->sqlstate, "42", 2) != 0)
+        (r->new_schema == NULL && r->new_name == NULL))
         return false;
     for (const struct dump_statement *s = g->script.items; s < failed; s++)
         follows_omitted |= s->is_detail && s->sql[0] == '\0';
-    if (strstr(why->msg, RESTORE_STAGING_PREFIX) != NULL)
+    if (is_type_error(why))
         restore_warn(g->run, "the copy cannot have %s: %s",
                      restore_on_one_line(g->run, failed->sql),
                      restore_on_one_line(g->run, why->msg));
