@@ -144,7 +144,7 @@ enum status script_print(struct staged *g, struct err *err)
     o.emit = add_statement;
     o.may_execute = may_execute;
     /* See omit_mixed_detail(). */
-    o.postpones_table_parts = r->n_schemas > 0 && r->new_schema != NULL;
+    o.postpones_table_parts = r->n_schemas > 0 && r->new_schema[0] != '\0';
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
     o.arg = g;
@@ -460,7 +460,7 @@ static bool omit_mixed_detail(const struct staged *g, const struct dump_statemen
     bool follows_omitted = false;
 
     if (!failed->is_detail || r->kind != RESTORE_TABLES ||
-        (r->new_schema == NULL && r->new_name == NULL))
+        (r->new_schema[0] == '\0' && r->new_name[0] == '\0'))
         return false;
     for (const struct dump_statement *s = g->script.items; s < failed; s++)
         follows_omitted |= s->is_detail && s->sql[0] == '\0';
