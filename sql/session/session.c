@@ -263,15 +263,15 @@ void session_close(struct session *s)
         (void)session_drop_prepared(s, s->statements->name, NULL); /* it is there */
     prepared_fini(&s->simple);
     arena_fini(&s->text_mem);
-    catalog_unref(s->catalog);
-    session_forget_roles(s);
     run_pool_fini(&s->pool);
     if (s->protected_ts != 0)
         dump_protection_end(s->db->dumps, s->protected_ts);
     session_close_sequences(s);
     session_close_locks(s);
     loaded_tables_release(s);
-    s->db->hooks->close(s);
+    s->db->hooks->close(s); /* its audit records name the session's roles */
+    catalog_unref(s->catalog);
+    session_forget_roles(s);
     session_state_report_fini(&s->state_report);
     txn_local_free(s->local);
     temp_fields_free(s->temp_fields);
