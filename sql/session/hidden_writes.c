@@ -34,15 +34,35 @@ static bool writes(struct search *s, const struct object *o)
     return *verdict == WRITES;
 }
 
+static bool id_writes(struct search *s, uint32_t id)
+{
+    const struct object *o = id != 0 ? catalog_object_by_id(s->catalog, id) : NULL;
+
+    return o != NULL && writes(s, o);
+}
+
+/* Of a table, a query can use only the row type. Its references would make a login wait until all
+ * its checks and defaults are parsed. */
+static bool row_type_writes(struct search *s, const struct table *t)
+{
+    for (const struct column *k = t->columns; k < t->columns + t->n_columns; k++) {
+        if (!k->hidden && (id_writes(s, k->domain) || id_writes(s, type_user_id(k->type))))
+            return true;
+    }
+    return false;
+}
+
 static bool reaches_write(struct search *s, const struct object *o)
 {
-    struct refs all = refs_of(s->catalog, o);
+    struct refs all;
 
+    if (o->table != NULL)
+        return row_type_writes(s, o->table);
+    all = refs_of(s->catalog, o);
     for (size_t i = 0; i < all.n; i++) {
         const struct object *to = ref_target(s->catalog, o, &all.items[i]);
 
-        /* Of a table, a query can use only the row type. */
-        if (to != NULL && (o->table == NULL || all.items[i].part == PART_COLUMN) && writes(s, to))
+        if (to != NULL && writes(s, to))
             return true;
     }
     return false;
