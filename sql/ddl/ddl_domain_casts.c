@@ -303,7 +303,7 @@ enum status ddl_validate_domain_casts(struct change *c, const struct object *dom
         if (v.after == NULL)
             TRY(ddl_catalog_so_far(c, &v.after, err));
         TRY(check_rebuildable(&v, t, err));
-        if (t->partitioning != NULL) /* its later partitions need only that */
+        if (t->partitioning != NULL) /* It has no rows to validate. */
             continue;
         st = validate_table(&v, t, bounds_too, err);
         if (st == ST_REJECT)

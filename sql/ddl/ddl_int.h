@@ -658,10 +658,11 @@ enum status ddl_check_index_method(const struct create_index_stmt *s, struct err
 enum status ddl_choose_classes(const struct change *c, const struct create_index_stmt *s,
                                const struct table *t, struct index *io,
                                struct err *err) MRD_CHECKED;
-/* ddl_index.c: CREATE INDEX and ALTER TABLE ADD UNIQUE. */
+/* ddl_domain_casts.c */
 /* Returns whether a job, which has no session, can bind the expressions of the table's indexes. */
 bool ddl_binds_in_job(const struct change *c, const struct catalog *catalog, const struct table *t,
                       struct err *why);
+/* ddl_index.c: CREATE INDEX and ALTER TABLE ADD UNIQUE. */
 /* 54000 if the table can have no other index. */
 enum status ddl_check_room(const struct table *t, struct err *err) MRD_CHECKED;
 /* A constraint, by ALTER TABLE, cannot be dropped as an index. */
