@@ -221,8 +221,9 @@ static enum status make_plan(struct attempt *a, bool full, struct err *err)
     tstamp preferred = full ? TSTAMP_MAX : a->args.from, now;
     enum status st;
 
-    TRY(backup_run_plan(a->b, &a->folder, (struct backup_base){preferred, preferred}, &a->mem,
-                        &listing, &plan.from, err));
+    TRY(backup_run_plan(a->b, &a->folder,
+                        (struct backup_base){.preferred = preferred, .read_from = preferred},
+                        &a->mem, &listing, &plan.from, err));
     TRY(backups_now(a->b, &now, err));
     a->protected_ts = order->as_of != 0 ? order->as_of : now;
     if (full || plan.from >= a->protected_ts)

@@ -83,7 +83,7 @@ static bool is_unreadable(const struct backup_folder *folder, const char *name,
 /* Sets *io_from to 0 if a backup that its state needs has failed its last verification, or ends at
  * or after `read_from` and has a manifest that cannot be read. */
 static enum status check_chain(struct backups *b, const struct backup_folder *folder,
-                               const struct backup_listing *listing, tstamp read_from,
+                               const struct backup_listing *listing, struct backup_base base,
                                tstamp *io_from, struct err *err)
 {
     struct backup_chain chain = {0};
@@ -94,12 +94,13 @@ static enum status check_chain(struct backups *b, const struct backup_folder *fo
 
     arena_init(&mem, 0);
     arena_init(&manifest_mem, 0);
-    usable = backup_chain_at(listing, *io_from, &mem, &chain, err) == ST_OK;
+    usable = (base.avoids_damage ? backup_chain_to_restore
+                                 : backup_chain_at)(listing, *io_from, &mem, &chain, err) == ST_OK;
     for (size_t i = 0; usable && i < chain.n_entries; i++) {
         const struct backup_entry *e = chain.entries[i];
 
         usable = e->failed == 0;
-        if (!usable || e->to < read_from)
+        if (!usable || e->to < base.read_from)
             continue;
         arena_reset(&manifest_mem);
         st = backup_manifest_load(folder, e->name, &manifest_mem, &m, err);
@@ -143,7 +144,7 @@ enum status backup_run_plan(struct backups *b, const struct backup_folder *folde
         *out_from = interval->to;
     }
     if (*out_from != 0)
-        st = check_chain(b, folder, out_listing, base.read_from, out_from, err);
+        st = check_chain(b, folder, out_listing, base, out_from, err);
 out:
     return st;
 }

@@ -17,6 +17,7 @@ struct backup_base {
     /* The manifests that end at or after this are read, to notice a lost key: all of them for 0,
      * and none for TSTAMP_MAX. */
     tstamp read_from;
+    bool avoids_damage; /* a damaged backup does not matter if a restore can do without it */
 };
 
 /* The first step of every backup. Lists the folder into mem, and chooses the timestamp that an

@@ -298,7 +298,10 @@ static enum status plan(struct scheduler *s, struct backup_listing *out_listing,
 
     key_agreement_describe(s->folder.destination, &keys);
     read_all = !s->state.needs_full && !bytes_eq(buf_bytes(&keys), buf_bytes(&s->checked_keys));
-    TRY(backup_run_plan(s->b, &s->folder, (struct backup_base){preferred, read_all ? 0 : preferred},
+    TRY(backup_run_plan(s->b, &s->folder,
+                        (struct backup_base){.preferred = preferred,
+                                             .read_from = read_all ? 0 : preferred,
+                                             .avoids_damage = true},
                         &s->mem, out_listing, out_from, err));
     if (read_all && *out_from != 0)
         buf_assign(&s->checked_keys, buf_bytes(&keys));

@@ -246,8 +246,11 @@ struct backup_listing backup_listing_sound(const struct backup_listing *l, struc
     sound.entries = arena_alloc(mem, l->n_entries * sizeof *sound.entries);
     sound.n_entries = sound.n_intervals = 0;
     for (size_t i = 0; i < l->n_entries; i++)
-        if (l->entries[i].failed == 0)
-            sound.entries[sound.n_entries++] = l->entries[i];
+        if (l->entries[i].failed == 0) {
+            sound.entries[sound.n_entries] = l->entries[i];
+            sound.entries[sound.n_entries++].superseded = false;
+        }
+    mark_superseded(&sound);
     find_intervals(&sound, mem);
     return sound;
 }
@@ -365,6 +368,27 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
         return ST_REJECT;
     }
     *out = c;
+    return ST_OK;
+}
+
+enum status backup_chain_to_restore(const struct backup_listing *listing, tstamp t,
+                                    struct arena *mem, struct backup_chain *out, struct err *err)
+{
+    struct backup_listing sound;
+    struct backup_chain other;
+    bool is_damaged = false;
+    enum status st = backup_chain_at(listing, t, mem, out, err);
+
+    for (size_t i = 0; st == ST_OK && i < out->n_entries; i++)
+        is_damaged |= out->entries[i]->failed != 0;
+    if (!is_damaged)
+        return st;
+    sound = backup_listing_sound(listing, mem);
+    if (backup_chain_at(&sound, out->to, mem, &other, NULL) == ST_OK && other.to == out->to) {
+        ASSERT(other.n_entries <= listing->n_entries); /* `out` has room for the whole listing */
+        memcpy(out->entries, other.entries, other.n_entries * sizeof *other.entries);
+        out->n_entries = other.n_entries;
+    }
     return ST_OK;
 }
 

@@ -68,7 +68,7 @@ struct backup_entry *backup_listing_find(const struct backup_listing *l, const c
 
 /* Backups to apply in order. Each one contributes its versions above the `to` of the one before. */
 struct backup_chain {
-    const struct backup_entry **entries; /* point into the listing */
+    const struct backup_entry **entries; /* point into the listing, or into the arena */
     size_t n_entries;
     tstamp from, to; /* as requested, BACKUP_NEWEST resolved; `from` is 0 for a state */
 };
@@ -82,6 +82,10 @@ enum status backup_check_no_gap(const struct backup_listing *listing, tstamp rea
  * backup_check_no_gap() does, so that an older state is never taken for the newest. */
 enum status backup_chain_at(const struct backup_listing *listing, tstamp t, struct arena *mem,
                             struct backup_chain *out, struct err *err) MRD_CHECKED;
+/* The same, but without backups that have failed their verification, if others give that state. */
+enum status backup_chain_to_restore(const struct backup_listing *listing, tstamp t,
+                                    struct arena *mem, struct backup_chain *out,
+                                    struct err *err) MRD_CHECKED;
 /* The incremental backups that hold the versions in (from, to]; 22023 if there is a gap. With
  * BACKUP_NEWEST it goes as far as they reach, and has no entries if none continues `from`. */
 enum status backup_chain_between(const struct backup_listing *listing, tstamp from, tstamp to,

@@ -144,7 +144,7 @@ enum status backup_reader_open(const struct backup_folder *folder, tstamp t,
 
     arena_init(&mem, 0);
     TRY(backup_list(folder, &mem, &listing, err));
-    TRY(backup_chain_at(&listing, t, &mem, &chain, err));
+    TRY(backup_chain_to_restore(&listing, t, &mem, &chain, err));
     TRY(backup_reader_open_chain(folder, &chain, out, err));
 out:
     arena_fini(&mem);
@@ -181,10 +181,10 @@ enum status backup_reader_open_latest(const struct backup_folder *folder,
     arena_init(&mem, 0);
     TRY(backup_list(folder, &mem, &listing, err));
     /* The salvaged versions continue the newest restorable state, whatever lies beyond a gap. */
-    TRY(backup_chain_at(&listing,
-                        listing.n_intervals > 0 ? listing.intervals[listing.n_intervals - 1].to
-                                                : BACKUP_NEWEST,
-                        &mem, &chain, err));
+    TRY(backup_chain_to_restore(
+        &listing,
+        listing.n_intervals > 0 ? listing.intervals[listing.n_intervals - 1].to : BACKUP_NEWEST,
+        &mem, &chain, err));
     n_consistent = chain.n_entries;
     consistent = chain.to;
     for (size_t i = 0; i < listing.n_entries; i++) {
