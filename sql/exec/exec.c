@@ -164,6 +164,26 @@ const struct frame *frame_around(const struct frame *f, const struct rte *r)
     return f;
 }
 
+static void node_repeats(struct node *n)
+{
+    if (n == NULL || n->repeats)
+        return;
+    n->repeats = true;
+    node_repeats(n->child);
+    node_repeats(n->inner);
+    if (n->plan->kind == PLAN_QUERY)
+        block_repeats(n->query.block);
+    if (n->plan->kind == PLAN_SETOP) {
+        block_repeats(n->setop.left);
+        block_repeats(n->setop.right);
+    }
+}
+
+void block_repeats(struct block_run *b)
+{
+    node_repeats(b->root);
+}
+
 struct node *node_new(struct run *r, const struct plan *p, struct frame *frame)
 {
     struct node *n = arena_zalloc(r->mem, sizeof *n);
@@ -176,6 +196,8 @@ struct node *node_new(struct run *r, const struct plan *p, struct frame *frame)
         n->child = node_new(r, p->child, frame);
     if (p->inner != NULL)
         n->inner = node_new(r, p->inner, frame);
+    if (p->kind == PLAN_NESTLOOP)
+        node_repeats(n->inner);
     if (p->kind == PLAN_SCAN) {
         n->scan.next_scan = r->scans;
         r->scans = n;

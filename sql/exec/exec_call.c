@@ -13,6 +13,7 @@ struct call_run {
     struct rows_state state; /* of a built-in function that gives rows */
     struct row_buffer rows;  /* of all others: they are there at once */
     size_t at;
+    bool is_kept; /* `rows` serve all runs of the node */
     /* If the rows are changes: holds the last one, outside the statement's budget. Else NULL. */
     struct arena *change_mem;
 };
@@ -26,9 +27,8 @@ static void open_calls(struct node *n, size_t count)
     n->calls.n_items = count;
 }
 
-static void call_end(struct call_run *c)
+static void call_release(struct call_run *c)
 {
-    buffer_clear(&c->rows);
     if (c->state.release != NULL)
         c->state.release(c->state.held);
     c->state = (struct rows_state){0};
@@ -38,6 +38,12 @@ static void call_end(struct call_run *c)
     arena_fini(c->change_mem);
     free(c->change_mem);
     c->change_mem = NULL;
+}
+
+static void call_end(struct call_run *c)
+{
+    buffer_clear(&c->rows);
+    call_release(c);
 }
 
 void calls_close(struct node *n)
@@ -126,6 +132,16 @@ static enum status next_change(struct call_run *c, struct datum *out, struct err
     return st;
 }
 
+static enum status next_of_builtin(struct node *n, struct call_run *c, struct datum *out,
+                                   struct err *err)
+{
+    enum status st = c->change_mem == NULL ? rows_next(&c->state, n->row_mem, out, err)
+                                           : next_change(c, out, err);
+
+    c->state.n_rows++;
+    return st;
+}
+
 /* Behind its last row *out is NULL, and *io_any stays as it is. */
 static enum status call_next(struct node *n, struct call_run *c, struct datum *out, bool *io_any,
                              struct err *err)
@@ -133,9 +149,7 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
     enum status st = ST_NOTFOUND;
 
     if (c->state.func != NULL) {
-        st = c->change_mem == NULL ? rows_next(&c->state, n->row_mem, out, err)
-                                   : next_change(c, out, err);
-        c->state.n_rows++;
+        st = next_of_builtin(n, c, out, err);
     } else if (c->at < c->rows.n) {
         const struct datum *row;
 
@@ -155,6 +169,40 @@ static enum status call_next(struct node *n, struct call_run *c, struct datum *o
 
 /* In FROM */
 
+static enum walk_step stop_at_input(void *arg, const struct bx *e, unsigned level)
+{
+    (void)arg;
+    return e->kind == BX_VAR && e->var.level >= level ? WALK_STOP : WALK_ON;
+}
+
+/* As in PostgreSQL, a function in FROM is called again only if its arguments may have changed. That
+ * shows only if it is volatile. */
+static bool is_called_once(const struct bx *call)
+{
+    return bx_contains(call, BX_VOLATILE) && !bx_visit(call, stop_at_input, NULL);
+}
+
+static enum status keep_rows(struct node *n, struct call_run *c, struct err *err)
+{
+    struct datum row;
+    enum status st = ST_OK;
+
+    while (c->state.func != NULL) {
+        TRY(run_check(n->run, err));
+        arena_reset(n->row_mem);
+        st = next_of_builtin(n, c, &row, err);
+        if (st == ST_NOTFOUND)
+            c->state.func = NULL;
+        else
+            TRY(st == ST_OK ? buffer_add(rows_of(n, c), &row, err) : st);
+    }
+    call_release(c);
+    c->is_kept = true;
+    st = ST_OK;
+out:
+    return st;
+}
+
 static enum status calls_start(struct node *n, struct err *err)
 {
     const struct rte *r = n->plan->rel.rte;
@@ -163,8 +211,16 @@ static enum status calls_start(struct node *n, struct err *err)
     arena_reset(n->row_mem);
     open_calls(n, r->n_calls);
     n->calls.n_rows = 0;
-    for (size_t i = 0; i < r->n_calls; i++)
-        TRY(call_start(n, r->calls[i], &n->calls.items[i], err));
+    for (size_t i = 0; i < r->n_calls; i++) {
+        struct call_run *c = &n->calls.items[i];
+        const bool is_first = c->call == NULL;
+
+        c->at = 0;
+        if (!c->is_kept)
+            TRY(call_start(n, r->calls[i], c, err));
+        if (is_first && n->repeats && is_called_once(c->call))
+            TRY(keep_rows(n, c, err));
+    }
     n->started = true;
 out:
     return st;

@@ -55,6 +55,7 @@ struct node {
     bool started;
     bool done;
     bool counted; /* as a loop, for EXPLAIN ANALYZE */
+    bool repeats; /* it may be run several times */
     union {
         struct {
             struct txn_scan *scan;
@@ -273,6 +274,8 @@ void node_rescan(struct node *n);
 void node_close(struct node *n);
 struct arena *node_keep(struct node *n); /* its keep_mem, taken when first asked for */
 
+/* Notes that the block may be run several times. */
+void block_repeats(struct block_run *b);
 struct block_run *block_new(struct run *r, const struct block_plan *plan,
                             const struct frame *outer);
 enum status block_next(struct block_run *b, struct err *err) MRD_CHECKED;

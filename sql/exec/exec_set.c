@@ -196,6 +196,8 @@ static enum status sub_start(struct run *r, const struct subquery *s, const stru
     if (state->block == NULL) {
         state->block = block_new(r, s->plan, ev->frame);
         state->mem = run_take(r);
+        if (s->correlated)
+            block_repeats(state->block);
     } else if (s->correlated) {
         arena_reset(state->mem);
         block_rescan(state->block, ev->frame);

@@ -13,6 +13,10 @@ static struct with_state *open_query(struct run *r, const struct with_query *w,
     if (s->block == NULL) {
         s->block = block_new(r, w->plan, home);
         s->step = w->step_plan == NULL ? NULL : block_new(r, w->step_plan, home);
+        if (w->query->correlated)
+            block_repeats(s->block);
+        if (s->step != NULL)
+            block_repeats(s->step);
         buffer_init(&s->rows, r, run_take(r), w->plan->n_out);
         if (w->distinct)
             row_map_init(&s->seen, r, run_take(r), w->plan->n_out, 0);
