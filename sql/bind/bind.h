@@ -401,6 +401,7 @@ struct bound {
     bool locks;                     /* FOR UPDATE or FOR SHARE */
     const struct routine *routines; /* all that it may call, through others too */
     bool calls_write;               /* one of them changes data, or locks rows */
+    bool consumes;                  /* it takes changes out of a replication slot */
     bool calls_interpreted;         /* one of them plans its statements when it runs */
     struct bx **param_checks;       /* cast each parameter that has a domain to it */
     size_t n_param_checks;

@@ -142,6 +142,7 @@ struct bind_shared {
     size_t n_routines;
     struct user_agg *aggregates;
     bool writes;                     /* one of them changes data, or locks rows */
+    bool consumes;                   /* see bound.consumes */
     bool interpreted;                /* see bound.calls_interpreted */
     enum func_volatility calls;      /* bound.calls of the statement that is being bound */
     struct sequence_call *sequences; /* its calls of nextval(): see bind_row_order.c */

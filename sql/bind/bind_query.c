@@ -932,6 +932,7 @@ enum status bind_stmt(const struct bind_options *opts, const struct stmt *stmt, 
     if (opts->shared == NULL) {
         out->routines = shared->routines;
         out->calls_write = shared->writes;
+        out->consumes = shared->consumes;
         out->calls_interpreted = shared->interpreted;
     }
 out:

@@ -48,6 +48,8 @@ void bind_note_volatile(struct binder *b, const struct func *f, struct bx *const
         return;
     if (strcmp(f->name, "nextval") == 0)
         note_nextval(b, args[0]);
+    else if (strcmp(f->name, "pg_logical_slot_get_binary_changes") == 0)
+        binder_shared(b)->consumes = true;
     /* These show or change what other calls see. */
     else if (strcmp(f->name, "currval") == 0 || strcmp(f->name, "lastval") == 0 ||
              strcmp(f->name, "set_config") == 0)

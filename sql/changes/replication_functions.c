@@ -215,7 +215,9 @@ static enum status begin_reading(struct session *s, struct rows_state *call, str
     TRY(cover_all_tables(s, err));
     TRY(slots_acquire(s, string_of(&args[ARG_SLOT], call->keep), &r->slot, err));
     TRY(bounded_lsn(s, &args[ARG_UPTO_LSN], &r->through, err));
-    st = slots_open_decoder(s, r->slot, &output, (struct decoder_options){0}, &r->decoder, err);
+    st = slots_open_decoder(s, r->slot, &output,
+                            (struct decoder_options){.source.after = r->slot->consumed},
+                            &r->decoder, err);
     st = slots_explain(r->slot, st, err);
 out:
     return st;
@@ -258,6 +260,13 @@ static enum status peek_message(NEXT_ARGS)
     return st == ST_NOTFOUND ? finish_reading(call->held, ST_OK) : st;
 }
 
+/* LR12. A block that has only read gives the changes to its client, which may never commit. */
+static bool may_store_changes(const struct session *s)
+{
+    return s->txn != NULL && s->mode == TXN_READ_WRITE &&
+           (s->state == SESSION_IDLE || s->routines.frame != NULL || session_is_writer(s));
+}
+
 static enum status get_message(NEXT_ARGS)
 {
     enum status st = next_message(session, call, mem, columns, err);
@@ -265,7 +274,10 @@ static enum status get_message(NEXT_ARGS)
 
     if (st != ST_NOTFOUND)
         return st;
-    return finish_reading(r, confirm(session, r->slot, decoder_position(r->decoder), err));
+    if (!may_store_changes(r->s))
+        return finish_reading(r, confirm(r->s, r->slot, decoder_position(r->decoder), err));
+    r->slot->consumed = decoder_position(r->decoder);
+    return finish_reading(r, ST_OK);
 }
 
 const struct func_replication session_replication_functions = {

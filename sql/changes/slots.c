@@ -271,6 +271,8 @@ void slots_release(struct session *s, struct held_slot *h)
     if (h == NULL)
         return;
     h->in_use = h->row.streaming = false;
+    if (h->consumed != 0)
+        return;
     if (!h->row.temporary)
         h->row.pid = 0;
     if (slots_store(s, h, brief_patience(), &why) != ST_OK) /* the next stream repeats changes */
@@ -278,6 +280,29 @@ void slots_release(struct session *s, struct held_slot *h)
                   h->row.name, why.msg);
     if (!h->row.temporary)
         unlock(s, h);
+}
+
+void slots_end_txn(struct session *s, bool committed)
+{
+    for (struct held_slot *h = s->slots, *next; h != NULL; h = next) {
+        const tstamp consumed = h->consumed;
+        struct err why;
+
+        next = h->next;
+        h->consumed = 0;
+        if (consumed == 0)
+            continue;
+        if (committed && consumed > h->row.confirmed) {
+            h->row.confirmed = consumed;
+            if (slots_store(s, h, session_patience(s), &why) != ST_OK) {
+                (void)err_hint(&why, "Replication slot \"%s\" may return these changes again.",
+                               h->row.name);
+                session_pass_notice(s, &why, "WARNING");
+            }
+        }
+        if (!h->in_use) /* otherwise a query that is still open releases it */
+            slots_release(s, h);
+    }
 }
 
 void slots_close(struct session *s)

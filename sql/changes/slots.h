@@ -2,7 +2,7 @@
  * slots.h - replication slots as sessions use them: privileges, locks and lifetimes.
  *
  * A session holds a slot's lock while it uses the slot, and that of a temporary slot until it ends.
- * Nothing here is transactional. For sql/session only. Thread: the session's.
+ * Only `consumed` is transactional. For sql/session only. Thread: the session's.
  */
 #ifndef MRD_SQL_CHANGES_SLOTS_H
 #define MRD_SQL_CHANGES_SLOTS_H
@@ -20,7 +20,8 @@ struct held_slot {
     struct slot_row row;    /* as it will be stored next; its names are in `mem` */
     struct arena mem;
     struct advisory_holder holder;
-    bool in_use; /* false for a temporary slot between uses */
+    bool in_use;     /* false while it is kept between uses */
+    tstamp consumed; /* the open transaction has read it up to here (LR12); otherwise 0 */
 };
 
 /* 42501 unless the current role is a superuser or has REPLICATION. */
@@ -42,6 +43,8 @@ enum status slots_store(struct session *s, const struct held_slot *h, struct txn
                         struct err *err) MRD_CHECKED;
 /* Stores the slot if it can within a moment, also after a cancellation. NULL is fine. */
 void slots_release(struct session *s, struct held_slot *h);
+/* Releases the slots that the transaction has consumed, and moves them if it has committed. */
+void slots_end_txn(struct session *s, bool committed);
 void slots_close(struct session *s); /* drops the session's temporary slots */
 
 /* slots_status.c */

@@ -50,6 +50,7 @@ static void columns(const struct stmt *stmt, struct arena *mem, struct column_de
 
 const struct session_hooks feature_hooks = {.open = open_session,
                                             .close = slots_close,
+                                            .end_txn = slots_end_txn,
                                             .run = run,
                                             .columns = columns,
                                             .run_replication = session_replication_command,

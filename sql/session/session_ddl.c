@@ -194,11 +194,14 @@ static enum status gather_from(struct session *s, const struct create_as_stmt *t
     TRY(session_catalog(s, err));
     TRY(prepared_plan(s, p, s->catalog, err));
     TRY(check_name(s, t, g, err));
-    g->writes = !t->no_data && !g->skip && (p->bound.with_writes || p->bound.calls_write);
+    g->writes = !t->no_data && !g->skip &&
+                (p->bound.with_writes || p->bound.calls_write || p->bound.consumes);
     if (g->writes)
         TRY(keep_writes(s, err));
+    s->is_gathering = true;
     if (!t->no_data && !g->skip)
         st = session_run_planned(s, p, params, &out, NULL, &count, err);
+    s->is_gathering = false;
     TRY(end_gathering(p, p->catalog, st, g, err));
 out:
     return st;

@@ -12,6 +12,7 @@ struct session_hooks {
     /* Gives a new session the functions of the features. `close` follows a failure, too. */
     enum status (*open)(struct session *s, struct err *err);
     void (*close)(struct session *s);
+    void (*end_txn)(struct session *s, bool committed); /* only while it holds replication slots */
 
     /* The DELEGATED rows of stmt_kinds.def. For NO_ROWS, `columns` leaves its outputs alone. */
     enum status (*run)(struct session *s, const struct stmt *stmt, const struct row_out *out,

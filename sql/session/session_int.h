@@ -220,6 +220,7 @@ struct session {
     bool uncovered;     /* the plan that was asked for last rests on rows that `lease` lacks */
     /* The owner of its database must not be able to break it, by a default, by using up memory or by a short history. */
     bool is_operators_dump;
+    bool is_gathering;   /* the query that runs is that of CREATE TABLE AS or REFRESH */
     tstamp protected_ts; /* of such a dump; otherwise 0 */
     bool serves_client;  /* session_resume() has been called */
     bool no_writes;      /* what is open, or comes next, was declared READ ONLY late */

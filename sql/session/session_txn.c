@@ -384,7 +384,7 @@ bool session_may_leave_commit(const struct session *s)
 {
     return s->last && s->txn != NULL && s->committed == NULL && s->mode == TXN_READ_WRITE &&
            s->sink != NULL && s->sink->leave != NULL && !settings_unsettled(s->settings) &&
-           !session_holds_locks(s); /* one may have to be released after the commit */
+           !session_holds_locks(s) && s->slots == NULL; /* these may be released after the commit */
 }
 
 struct left_commit session_take_left_commit(struct session *s)
@@ -565,6 +565,8 @@ static enum status commit_txn(struct session *s, struct err *err)
             s->last_commit = ts;
     }
     audit_commit_ended(s, st, err);
+    if (s->slots != NULL)
+        s->db->hooks->end_txn(s, st == ST_OK);
     if (st == ST_OK && s->pending_builds.n > 0)
         finish_builds(s);
     else
@@ -601,6 +603,8 @@ void session_rollback_own(struct session *s)
         txn_rollback(s->txn);
     audit_rolled_back_to(s, 0);
     forget_txn(s);
+    if (s->slots != NULL)
+        s->db->hooks->end_txn(s, false);
 }
 
 static void end_txn(struct session *s, bool committed)

@@ -216,6 +216,14 @@ void session_note_used(struct session *s, struct used u)
     s->used[s->n_used++] = u;
 }
 
+bool session_is_writer(const struct session *s)
+{
+    for (size_t i = 0; i < s->n_used; i++)
+        if (s->used[i].how == USE_WRITE)
+            return true;
+    return s->is_gathering || txn_n_writes(s->txn) > 0;
+}
+
 bool session_has_only_read(const struct session *s)
 {
     for (size_t i = 0; i < s->n_used; i++)

@@ -55,6 +55,8 @@ void session_note_used(struct session *s, struct used u);
 /* Returns whether the open transaction has neither written nor locked anything. It then comes
  * before any schema change since its last statement, and needs no lease to commit. */
 bool session_has_only_read(const struct session *s);
+/* Returns whether the open transaction has written, or runs a statement that is about to. */
+bool session_is_writer(const struct session *s);
 
 /* Returns whether the running statement could start again, having written and shown nothing. */
 bool session_can_replan(const struct session *s);

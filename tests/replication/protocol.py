@@ -250,6 +250,57 @@ def beside_truncate():
                             "'proto_version', '1', 'publication_names', 'p')"), "BRIRTC")
 
 
+GET = ("pg_logical_slot_{}_binary_changes('" + NAME +
+       "', NULL, NULL, 'proto_version', '1', 'publication_names', 'p')")
+
+
+def waiting_inserts(session):
+    return session.value(f"SELECT count(*) FROM {GET.format('peek')} WHERE get_byte(data, 0) = 73")
+
+
+def copied_changes():
+    """LR12."""
+    publish("CREATE TABLE t (k int); CREATE TABLE log (data bytea); CREATE TABLE hot (k int)",
+            "FOR TABLE t")
+    inserts = f"SELECT data FROM {GET.format('get')} WHERE get_byte(data, 0) = 73"
+    copy, fail = f"INSERT INTO log {inserts}", "SELECT 1 / 0"
+    sql.run("INSERT INTO t VALUES (1), (2); INSERT INTO hot VALUES (1)")
+    other = Connection(PORTS[1], database=NAME)
+    for statements, error in [
+            ([f"{copy}; {fail}"], "22012"),
+            ([f"INSERT INTO hot SELECT 1 / (count(*) - 2) FROM ({inserts}) c"], "22012"),
+            ([f"CREATE TABLE c AS SELECT 1 / (count(*) - 2) FROM ({inserts}) c"], "22012"),
+            ([f"DO $$ BEGIN PERFORM count(*) FROM ({inserts}) c; RAISE 'no'; END $$"], "P0001"),
+            (["BEGIN", f"INSERT INTO hot SELECT count(*) FROM ({inserts}) c", fail], "22012"),
+            (["BEGIN", f"CREATE TABLE c AS {inserts}", fail], "22012"),
+            (["BEGIN", copy, "ROLLBACK"], "ok")]:
+        expect((statements, [sqlstate(sql.run, text) for text in statements][-1]),
+               (statements, error))
+        sql.run("ROLLBACK")
+        expect((statements, waiting_inserts(other)), (statements, "2"))
+    sql.run(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {copy}")
+    expect(sqlstate(waiting_inserts, other), "55006")
+    other.run("UPDATE hot SET k = 2")
+    expect(sqlstate(sql.run, "UPDATE hot SET k = 3; COMMIT"), "40001")
+    sql.run("ROLLBACK")
+    sql.run(f"BEGIN; {copy}; {copy}; COMMIT")
+    expect((sql.value("SELECT count(*) FROM log"), waiting_inserts(other)), ("2", "0"))
+    for statement in [copy, f"CREATE TABLE c AS {inserts}", f"BEGIN; {inserts}; ROLLBACK"]:
+        sql.run("INSERT INTO t VALUES (3)")
+        sql.run(statement)
+        expect((statement, waiting_inserts(other)), (statement, "0"))
+
+
+def repeated_call():
+    publish("CREATE TABLE t (k int); CREATE TABLE kinds (kind text)", "FOR TABLE t")
+    sql.run("INSERT INTO kinds VALUES ('B'), ('C'), ('I')")
+    count = f"SELECT count(*) n FROM {GET.format('get')} WHERE chr(get_byte(data, 0)) = kind"
+    for query in [f"SELECT kind, ({count}) FROM kinds ORDER BY 1",
+                  f"SELECT kind, n FROM kinds, LATERAL ({count}) c ORDER BY 1"]:
+        sql.run("INSERT INTO t VALUES (1), (2)")
+        expect([" ".join(row) for row in sql.run(query)], ["B 1", "C 1", "I 2"])
+
+
 def object_names():
     publish("CREATE TABLE t (r regclass); CREATE TABLE x (); CREATE TABLE y ()", "FOR TABLE t")
     sql.run("INSERT INTO t VALUES ('x'), ('y')")
