@@ -58,8 +58,7 @@ static enum status take_out(struct alter *a, const char *name, bool cascade, str
     const struct object *o = catalog_object_by_id(c->catalog, t->id);
     const struct refs all = refs_of(c->catalog, o);
     uint32_t id = t->columns[table_column(t, name)].id;
-    const char *what = arena_printf(c->mem, "column %s of table %s", name,
-                                    names_show(c->catalog, c->env->env->path, o, c->mem));
+    const char *what = arena_printf(c->mem, "column %s of table %s", name, ddl_show_name(c, o));
     enum status st;
 
     if (t->columns[table_column(t, name)].generated_sql == NULL)

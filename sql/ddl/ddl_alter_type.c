@@ -132,8 +132,8 @@ enum status ddl_refuse_view_column(const struct change *c, const struct table *t
         (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                       "cannot alter type of a column used by a view or rule");
         return err_detail(err, "rule _RETURN on %s %s depends on column \"%s\"",
-                          object_is_matview(o) ? "materialized view" : "view",
-                          names_show(c->catalog, c->env->env->path, o, c->mem), column->name);
+                          object_is_matview(o) ? "materialized view" : "view", ddl_show_name(c, o),
+                          column->name);
     }
     return ST_OK;
 }

@@ -404,9 +404,13 @@ static void forget_covered(struct drop_set *d)
 
 /* Messages */
 
-static const char *show_name(const struct change *c, const struct object *o)
+const char *ddl_show_name(const struct change *c, const struct object *o)
 {
-    return names_show(c->catalog, c->env->env->path, o, c->mem);
+    struct uses *watching = ddl_begin_search(c);
+    const char *name = names_show(c->catalog, c->env->env->path, o, c->mem);
+
+    ddl_end_search(c, watching);
+    return name;
 }
 
 static const char *show_object(const struct change *c, const struct object *o)
@@ -416,7 +420,7 @@ static const char *show_object(const struct change *c, const struct object *o)
     if (o->trigger != NULL)
         return arena_printf(c->mem, "trigger %s on %s", trigger_name(o),
                             show_object(c, catalog_object_by_id(c->catalog, o->schema)));
-    return arena_printf(c->mem, "%s %s", object_noun(o), show_name(c, o));
+    return arena_printf(c->mem, "%s %s", object_noun(o), ddl_show_name(c, o));
 }
 
 static const char *show_dependent(const struct change *c, const struct dependent *f)
@@ -458,7 +462,7 @@ static const char *show_target(const struct drop_set *d, const struct dependent 
                             show_object(c, on));
     if (r != NULL && object_type(on) != TYPE_UNKNOWN &&
         (r->form == REF_TYPE || r->form == REF_CAST || r->form == REF_TYPE_OID))
-        return arena_printf(c->mem, "type %s%s", show_name(c, on), r->array ? "[]" : "");
+        return arena_printf(c->mem, "type %s%s", ddl_show_name(c, on), r->array ? "[]" : "");
     return show_object(c, on);
 }
 

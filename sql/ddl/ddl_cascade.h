@@ -24,6 +24,8 @@ struct dropped_part {
 enum status ddl_drop_dependents(struct change *c, const struct dropped_part *part,
                                 struct err *err) MRD_CHECKED;
 
+/* Returns the name for a message. The namesake that makes it need a schema is not locked. */
+const char *ddl_show_name(const struct change *c, const struct object *o);
 /* Returns the name of the column, constraint or index that has the reference. */
 const char *ddl_part_name(const struct object *o, const struct ref *r);
 

@@ -5,6 +5,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
+#include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_restate.h"
@@ -358,8 +359,7 @@ enum status ddl_check_name_free(const struct change *c, uint32_t relation, uint3
                       "cannot rename a column of a row type that %s uses",
                       o->policy != NULL
                           ? ddl_show_policy(c, o)
-                          : arena_printf(c->mem, "%s %s", object_noun(o),
-                                         names_show(c->catalog, c->env->env->path, o, c->mem)));
+                          : arena_printf(c->mem, "%s %s", object_noun(o), ddl_show_name(c, o)));
         return err_hint(err, "Drop it, rename the column and create it again in one transaction.");
     }
     return ST_OK;

@@ -3,6 +3,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/policies.h"
 #include "sql/catalog/matview.h"
+#include "sql/ddl/ddl_cascade.h"
 #include "sql/reject.h"
 
 const char *ddl_show_policy(const struct change *c, const struct object *policy)
@@ -10,7 +11,7 @@ const char *ddl_show_policy(const struct change *c, const struct object *policy)
     const struct object *table = catalog_object_by_id(c->catalog, policy->schema);
 
     return arena_printf(c->mem, "policy %s on table %s", row_policy_name(policy),
-                        names_show(c->catalog, c->env->env->path, table, c->mem));
+                        ddl_show_name(c, table));
 }
 
 static enum status require_feature(const struct change *c, uint32_t table, struct err *err)
