@@ -416,9 +416,13 @@ static void put_line(struct buf *out, int indent)
         buf_put(out, "    ", 4);
 }
 
-static void put_pretty(struct bytes v, struct buf *out)
+/* Indentation can make the text thousands of times as long as the value. */
+static enum status put_pretty(const struct func_env *env, struct bytes v, const struct arena *mem,
+                              struct buf *out, struct err *err)
 {
     int indent = 0;
+    uint64_t work = 0;
+    enum status st = ST_OK;
 
     for (struct json_walk w = {.rest = v}; json_step(&w);) {
         if (json_closes(&w)) {
@@ -433,7 +437,11 @@ static void put_pretty(struct bytes v, struct buf *out)
         }
         put_bytes(out, w.token);
         indent += !json_closes(&w) && json_kind(w.token) >= JSON_ARRAY;
+        TRY(limit_value(env, mem, out->len, err));
+        TRY(limit_work(env, &work, out->len - work, err));
     }
+out:
+    return st;
 }
 
 static enum status pretty(FUNC_ARGS)
@@ -442,8 +450,7 @@ static enum status pretty(FUNC_ARGS)
     enum status st;
 
     FUNC_UNUSED;
-    put_pretty(args[0].s, &text);
-    st = limit_value(env, mem, text.len, err);
+    st = put_pretty(env, args[0].s, mem, &text, err);
     if (st == ST_OK)
         st = func_put_text(arena_copy(mem, buf_bytes(&text)), out);
     buf_fini(&text);

@@ -380,12 +380,33 @@ static enum status starts_with(FUNC_ARGS)
     return ST_OK;
 }
 
+/* ICU takes long to find words and cannot be interrupted, so a long text is converted in pieces.
+ * No rule of case looks beyond a space. */
 static enum status initcap(FUNC_ARGS)
 {
-    enum status st = limit_value(env, mem, 2 * (uint64_t)args[0].s.len, err);
+    const size_t piece_min = 64 * 1024;
+    const struct bytes text = args[0].s;
+    struct buf result = {0};
+    enum status st;
 
     FUNC_UNUSED;
-    return st == ST_OK ? func_put_text(in_case(env, args[0].s, TEXT_INITCAP, mem), out) : st;
+    TRY(limit_value(env, mem, 2 * (uint64_t)text.len, err));
+    if (text.len <= piece_min)
+        return func_put_text(in_case(env, text, TEXT_INITCAP, mem), out);
+    for (size_t from = 0, to; from < text.len; from = to) {
+        const size_t least = text.len - from > piece_min ? from + piece_min : text.len;
+        const uint8_t *space = memchr(text.ptr + least, ' ', text.len - least);
+        struct bytes piece;
+
+        to = space != NULL ? (size_t)(space - text.ptr) : text.len;
+        piece = in_case(env, bytes_of(text.ptr + from, to - from), TEXT_INITCAP, mem);
+        buf_put(&result, piece.ptr, piece.len);
+        TRY(limit_progress(env, err));
+    }
+    st = func_put_text(arena_copy(mem, buf_bytes(&result)), out);
+out:
+    buf_fini(&result);
+    return st;
 }
 
 /* NULLs are left out; anything else is taken in its text form. */
