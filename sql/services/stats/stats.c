@@ -95,6 +95,7 @@ static void put_column(struct buf *out, const struct column_stats *c)
     buf_put_varint(out, c->n_bounds);
     for (size_t i = 0; i < c->n_bounds; i++)
         expr_put_value(out, &c->bounds[i].value);
+    buf_put_varint(out, c->index); /* earlier releases stop reading before it */
 }
 
 static const struct stats_value *get_values(struct rd *in, bool shares, struct arena *mem,
@@ -142,6 +143,7 @@ static enum status get_column(struct bytes value, struct arena *mem, struct colu
     out->distinct = get_double(&in);
     out->common = get_values(&in, true, mem, &out->n_common);
     out->bounds = in.bad ? NULL : get_values(&in, false, mem, &out->n_bounds);
+    out->index = !in.bad && rd_left(&in) > 0 ? (uint32_t)rd_varint(&in) : 0;
     return in.bad ? damaged(err) : ST_OK;
 }
 

@@ -355,7 +355,8 @@ static void describe_column(struct gatherer *g, size_t column, struct arena *mem
     struct column_sample s;
 
     arena_reset(work);
-    *out = (struct column_stats){.column = g->t->columns[g->columns[column]].id};
+    *out = (struct column_stats){.column = g->t->columns[g->columns[column]].id,
+                                 .index = g->t->indexes[0].id};
     if (g->n == 0)
         return;
     take_column(g, column, work, &s);
