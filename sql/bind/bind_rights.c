@@ -2,9 +2,11 @@
  * May the statement look at, and change, what it names? Asked when all is bound, as only then it is known whether a target is read as well. What a
  * view looks at, it looks at for its owner.
  */
+#include "base/array.h"
 #include "base/text.h"
 #include "sql/bind/bind_access.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/past_reach.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/names.h"
@@ -12,6 +14,7 @@
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
+#include "sql/expr/user_agg.h"
 #include "sql/limits.h"
 
 struct bind_access {
@@ -207,8 +210,7 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
     const struct object *then = a->object;
 
     if (then->table == NULL)
-        return then->view != NULL &&
-               (is_replaced(then, now) || (now->view->barrier && !then->view->barrier));
+        return then->view != NULL && view_showed_more(then->view, now->view);
     for (size_t i = 0; i < n_uses(a); i++) {
         struct column_use use = use_of(a, i);
 
@@ -218,48 +220,44 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
     return table_has_lost_rows(a->whose->bound, then->table, a->whose->catalog);
 }
 
-/* A call by name reaches another function after a rename, so that counts as a replacement. */
-static bool function_is_replaced(const struct routine *r, const struct object *now)
-{
-    const struct function_def *then = r->object->function;
-
-    if (now == NULL || !same_text(then->body.sql, now->function->body.sql) ||
-        then->options.strict != now->function->options.strict ||
-        then->n_args != now->function->n_args)
-        return true;
-    for (size_t i = 0; i < then->n_args; i++) {
-        if (!same_text(then->args[i].default_sql, now->function->args[i].default_sql) ||
-            !same_text(then->args[i].name, now->function->args[i].name))
-            return true;
-    }
-    return r->named && (r->object->schema != now->schema || !same_text(r->object->name, now->name));
-}
-
 /* A view shows what the functions that it calls, directly or not, let through. */
-static bool calls_replaced_function(const struct binder *b)
+static struct past_changes changes_below_calls(const struct binder *b)
 {
     const struct bind_rights *whose = b->opts->rights;
     const struct bind_shared *shared = b->shared != NULL ? b->shared : b->opts->shared;
+    struct past_changes found = {0};
+    struct {
+        ARRAY_OF(struct past_call)
+    } calls = {0};
 
-    if (whose == NULL || whose->catalog == whose->bound || shared == NULL)
-        return false;
-    for (const struct routine *r = shared->routines; r != NULL; r = r->next) {
-        if (function_is_replaced(r, today(whose, r->object)))
-            return true;
-    }
-    return false;
+    if (whose == NULL || whose->catalog == whose->bound || shared == NULL ||
+        whose->catalog->version == whose->bound->version)
+        return found;
+    for (const struct routine *r = shared->routines; r != NULL; r = r->next)
+        *ARRAY_PUSH(&calls) = (struct past_call){r->object->id, r->named};
+    for (const struct user_agg *u = shared->aggregates; u != NULL; u = u->next)
+        *ARRAY_PUSH(&calls) = (struct past_call){.function = u->agg.id};
+    if (calls.n > 0)
+        found = past_reach_changes(&(struct past_reach){whose->bound, whose->catalog,
+                                                        b->opts->env->path, calls.items, calls.n},
+                                   b->mem);
+    ARRAY_FINI(&calls);
+    return found;
 }
 
 /* Of any relation, as those above it show what it shows. */
 static bool past_showed_more(const struct binder *b)
 {
+    struct past_changes below;
+
     for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
         const struct object *now = today(a->whose, a->object);
 
         if (now != a->object && (now == NULL || showed_more(a, now)))
             return true;
     }
-    return calls_replaced_function(b);
+    below = changes_below_calls(b);
+    return below.code || below.rows;
 }
 
 static bool filters_reads(const struct catalog *c, const struct row_policy *p, uint32_t role)
@@ -321,6 +319,24 @@ out:
     return st;
 }
 
+/* A SECURITY DEFINER function shows what its owner may read, to whoever may execute it. */
+static enum status check_definers_then(const struct binder *b, struct err *err)
+{
+    const struct bind_rights *whose = b->opts->rights;
+    const struct bind_shared *shared = b->shared != NULL ? b->shared : b->opts->shared;
+    enum status st = ST_OK;
+
+    if (whose == NULL || shared == NULL)
+        return ST_OK;
+    for (const struct routine *r = shared->routines; r != NULL; r = r->next) {
+        if (r->object->function->options.definer == 't' && r->caller != 0 &&
+            !rights_owns(whose->catalog, r->caller, r->object))
+            TRY(rights_check(whose->bound, r->caller, r->object, RIGHT_EXECUTE, err));
+    }
+out:
+    return st;
+}
+
 enum status bind_check_rights(const struct binder *b, struct err *err)
 {
     bool then_too = past_showed_more(b);
@@ -331,6 +347,8 @@ enum status bind_check_rights(const struct binder *b, struct err *err)
         if (!a->whose->all)
             TRY(check_one(b, a, then_too, err));
     }
+    if (then_too)
+        TRY(check_definers_then(b, err));
 out:
     return st;
 }
@@ -367,7 +385,7 @@ static enum status check_chain(const struct policy_chain *chain, const struct ob
 static enum status check_past_functions(const struct binder *b, const struct object *table,
                                         struct err *err)
 {
-    if (!calls_replaced_function(b))
+    if (!changes_below_calls(b).code)
         return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                    "cannot apply the policies of table \"%s\" to a time before a function changed",

@@ -18,3 +18,19 @@ bool table_has_lost_rows(const struct catalog *then, const struct table *was,
     }
     return false;
 }
+
+bool table_showed_more(const struct table *then, const struct table *now)
+{
+    if (then->version == now->version)
+        return false;
+    for (size_t i = 0; i < then->n_columns; i++) {
+        bool is_gone = !then->columns[i].hidden;
+
+        /* Most columns have kept their places, so the search starts there. */
+        for (size_t k = 0; is_gone && k < now->n_columns; k++)
+            is_gone = now->columns[(i + k) % now->n_columns].id != then->columns[i].id;
+        if (is_gone)
+            return true;
+    }
+    return then->indexes[0].id != now->indexes[0].id;
+}

@@ -12,5 +12,7 @@
 /* Returns whether the table, or one of its partitions, was truncated or rewritten, or has left. */
 bool table_has_lost_rows(const struct catalog *then, const struct table *was,
                          const struct catalog *now);
+/* Has the table lost a column, or was it truncated or rewritten? */
+bool table_showed_more(const struct table *then, const struct table *now);
 
 #endif

@@ -162,6 +162,7 @@ bool rights_user_may(const struct func_env *env, const struct func_user *user, u
            may;
 }
 
+/* In a historical read, the session also answers yes if the table showed more then than today. */
 bool rights_policies_apply(const struct func_env *env, const struct func_user *user, uint32_t table)
 {
     struct func_question q = {.fact = FACT_ROW_SECURITY, .oid = pg_oid(table)};
@@ -172,7 +173,7 @@ bool rights_policies_apply(const struct func_env *env, const struct func_user *u
     q.part = user->role;
     return env->catalog == NULL ||
            env->catalog->tell(env->catalog->arg, &q, NULL, &answer) != ST_OK ||
-           answer.ptr[0] == 't';
+           answer.ptr == NULL || answer.ptr[0] == 't';
 }
 
 bool rights_error_shows_rows(const struct func_env *env, const struct table *t)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "sql/catalog/lost_rows.h"
 #include "sql/catalog/policy.h"
 #include "sql/changes/session_changes.h"
 #include "sql/changes/slots.h"

@@ -4,9 +4,11 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/lost_rows.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/shared_names.h"
 #include "sql/catalog/temp_pins.h"
@@ -174,6 +176,25 @@ static struct bytes tell_updatable(const struct object *o, int64_t position,
 }
 
 /* By today's catalog, whatever time is read. */
+/* Today's privileges are looked up by the names of the past, and cover no values that are gone. */
+static bool hides_past_values(const struct session *s, const struct object *now, uint32_t role)
+{
+    const struct table *then = catalog_table_by_id(s->catalog, now->id);
+
+    if (s->as_of == 0 || then == NULL || now->table == NULL)
+        return false;
+    for (const struct column *c = then->columns; c < then->columns + then->n_columns; c++) {
+        int at = c->hidden ? -1 : table_column(now->table, c->name);
+
+        if (at >= 0 && now->table->columns[at].id != c->id)
+            return true;
+    }
+    return (table_has_lost_rows(s->catalog, then, s->who.by) ||
+            table_showed_more(then, now->table)) &&
+           !(rights_owns(s->who.by, role, now) &&
+             rights_owns(s->who.by, role, catalog_object_by_id(s->catalog, now->id)));
+}
+
 static struct bytes tell_row_security(const struct session *s, const struct func_question *q)
 {
     uint32_t id = pg_id(q->oid), role = q->part != 0 ? (uint32_t)q->part : s->env.user->role;
@@ -181,7 +202,10 @@ static struct bytes tell_row_security(const struct session *s, const struct func
         s->who.by == NULL ? NULL
                           : catalog_object_by_id(catalog_is_temp(id) ? s->catalog : s->who.by, id);
 
-    return o == NULL ? (struct bytes){0} : truth(row_security_applies(s->who.by, role, o));
+    if (o == NULL)
+        return (struct bytes){0};
+    return truth(row_security_applies(s->who.by, role, o) ||
+                 (q->part != 0 && hides_past_values(s, o, role))); /* see rights_policies_apply() */
 }
 
 static struct bytes tell_reset(const struct session *s, const struct func_question *q,

@@ -1,5 +1,6 @@
 #include "sql/changes/stream/stream_privileges.h"
 
+#include "sql/catalog/lost_rows.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
@@ -56,22 +57,6 @@ enum status stream_last_catalog(struct last_catalog_search search, struct last_c
     *out = last;
 out:
     return st;
-}
-
-bool table_showed_more(const struct table *then, const struct table *now)
-{
-    if (then->version == now->version)
-        return false;
-    for (size_t i = 0; i < then->n_columns; i++) {
-        bool is_gone = !then->columns[i].hidden;
-
-        /* Most columns have kept their places, so the search starts there. */
-        for (size_t k = 0; is_gone && k < now->n_columns; k++)
-            is_gone = now->columns[(i + k) % now->n_columns].id != then->columns[i].id;
-        if (is_gone)
-            return true;
-    }
-    return then->indexes[0].id != now->indexes[0].id;
 }
 
 /* Returns whether the table has come from a schema that is gone, or closed to the role. */

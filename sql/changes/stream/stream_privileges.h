@@ -23,9 +23,6 @@ enum status stream_check_table(const struct catalog *now, uint32_t role, uint32_
 enum status stream_last_catalog(struct last_catalog_search search, struct last_catalogs *io_found,
                                 const struct catalog **out, struct err *err) MRD_CHECKED;
 
-/* Has the table lost a column, or was it truncated or rewritten? */
-bool table_showed_more(const struct table *then, const struct table *now);
-
 /* The rule of historical reads: if the table has lost a column, was rewritten or has left a closed
  * schema since the event, 42501 unless the role owns it now or could read it then. *io_past caches
  * the database's catalog of that time; it starts as NULL, and the caller releases it. */
