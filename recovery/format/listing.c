@@ -487,7 +487,10 @@ enum status backup_choose_cluster(struct destination *d, const char *wanted, con
         TRY(list_manifests(&(struct backup_folder){d, ids[i], cancel}, mem, &l, err));
         if (l.n_entries == 0)
             continue;
-        buf_printf(&all, "%s%s", all.len > 0 ? ", " : "", ids[i]);
+        buf_printf(&all, "%s%s%s", all.len > 0 ? ", " : "", ids[i],
+                   wanted == NULL && except != NULL && strcmp(ids[i], except) == 0
+                       ? " (this cluster, which does not count)"
+                       : "");
         if (wanted != NULL ? strncasecmp(ids[i], wanted, strlen(wanted)) == 0
                            : except == NULL || strcmp(ids[i], except) != 0) {
             match = ids[i];

@@ -143,6 +143,7 @@ static enum status begin_in(void *arg, struct txn *t, struct err *err)
         TRY(cluster_mode_latest(o->cache, o->space, &b->c->how, &change.mode, err));
     if (b->before == NULL)
         TRY(catalog_cache_current(o->cache, &b->c->how, &lease, &b->before, err));
+    copy.before = b->before;
     if (b->goes_back)
         TRY(forget_pending_drops(b, t, err));
     TRY(b->round.method == ROUND_REVERT ? note_earlier_drops(b, t, err)

@@ -1,10 +1,12 @@
 #include "sql/recovery/cluster_restore/system_rows.h"
 
 #include "base/system_tables.h"
+#include "base/text.h"
 #include "placement/core/survive.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
+#include "sql/recovery/cluster_restore/undone_ids.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "storage/mvcc/mvcc_export.h"
 #include "txn/jobs/job_import.h"
@@ -37,12 +39,16 @@ static enum status clear_row(void *t, struct bytes key, struct bytes value, stru
     return catalog_is_version_key(key) ? ST_OK : txn_delete(t, key, err);
 }
 
+static bool goes_back(const struct restore_state *state)
+{
+    return state->round.method == ROUND_COMPARE && state->round.to < state->applied;
+}
+
 /* R10: a standby that goes back keeps its counter of object ids, because sessions may be logged in
  * under the later ones. */
 static bool stays(const struct restore_state *state, uint64_t table)
 {
-    return table == CATALOG_TABLE_META && state->round.method == ROUND_COMPARE &&
-           state->round.to < state->applied;
+    return table == CATALOG_TABLE_META && goes_back(state);
 }
 
 static enum status clear_copied_tables(const struct system_copy *copy, struct err *err)
@@ -61,11 +67,14 @@ out:
     return st;
 }
 
-/* Sets the row's tombstone flag if it is a placement policy that the restore drops. */
+/* Sets the row's tombstone flag if it is a placement policy that the restore drops, and changes
+ * its value if the round undoes changes of the object. */
 static enum status filter_object(struct system_copy *copy, struct backup_record *io,
                                  struct err *err)
 {
     struct arena_mark mark = arena_mark(copy->mem);
+    const struct object *undone;
+    struct buf value = {0};
     struct object o;
     enum status st = ST_OK;
 
@@ -77,8 +86,15 @@ static enum status filter_object(struct system_copy *copy, struct backup_record 
         io->tombstone = copy->state->drop_placement;
         copy->changed_policies |= !io->tombstone;
     }
+    undone = goes_back(copy->state) ? catalog_object_by_id(copy->before, o.id) : NULL;
+    if (undone != NULL && undone->version > o.version) {
+        keep_undone_ids(&o, undone, copy->mem);
+        object_encode(&value, &o);
+    }
 out:
     arena_cut(copy->mem, &mark);
+    if (value.len > 0)
+        io->value = buf_finish_bytes(&value, copy->mem);
     return st;
 }
 

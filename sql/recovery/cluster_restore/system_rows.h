@@ -10,10 +10,13 @@
 #include "sql/recovery/cluster_restore/row_source.h"
 #include "txn/jobs/jobs.h"
 
+struct catalog;
+
 struct system_copy {
     struct txn *txn;
     const struct jobs *jobs;
     const struct restore_state *state; /* its round's method and its options apply */
+    const struct catalog *before;      /* this cluster's, as the round has found it */
     struct arena *mem;
 
     /* Results. */
