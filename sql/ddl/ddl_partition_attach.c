@@ -1,5 +1,6 @@
 /* ATTACH PARTITION, of tables and of indexes, and DETACH PARTITION. */
 #include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/protection.h"
@@ -254,6 +255,31 @@ static enum status link_index(struct change *c, const struct named_index *parent
     return put_table(c, copy, err);
 }
 
+/* ATTACH PARTITION has chosen among equal indexes, and a restore says which one it should have
+ * been. The two change places, unless an index of the parent would then lack a partner. */
+static enum status exchange_index(struct change *c, const struct named_index *parent,
+                                  const struct qual_name *name, struct err *err)
+{
+    const struct index *own, *chosen, *former;
+    const struct table *t = names_find_index(c->named, c->env->env->path, name, &own);
+    struct table *copy;
+    struct index *indexes;
+
+    if (t == NULL || t->partition_of != parent->table->id) /* the restore has left it out */
+        return ST_OK;
+    chosen = partition_index(t, parent->index);
+    former = partition_parent_index(parent->table, own);
+    if (chosen == NULL || chosen == own ||
+        !ddl_index_matches(c, t, own, parent->table, parent->index) ||
+        (former != NULL && !ddl_index_matches(c, t, chosen, parent->table, former)))
+        return ST_OK;
+    copy = table_copy(c, t, 0);
+    indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
+    indexes[chosen - t->indexes].parent_link = own->parent_link;
+    indexes[own - t->indexes].parent_link = parent->index->link;
+    return put_table(c, copy, err);
+}
+
 enum status ddl_attach_index(struct change *c, const struct alter_table_stmt *s, struct err *err)
 {
     struct named_index parent = {0}, own = {0};
@@ -268,6 +294,8 @@ enum status ddl_attach_index(struct change *c, const struct alter_table_stmt *s,
     if (parent.index->link == 0)
         return err_set(err, ST_REJECT, SQLSTATE_WRONG_OBJECT_TYPE,
                        "\"%s\" is not a partitioned index", parent.index->name);
+    if (c->env->guard != NULL || schema_is_staged(c->catalog, parent.table->schema))
+        return exchange_index(c, &parent, &s->actions[0].partition, err);
     TRY(find_index(c, &s->actions[0].partition, &own, err));
     TRY(link_index(c, &parent, &own, err));
 out:

@@ -526,7 +526,7 @@ out:
 
 /* The index of a partitioned table creates those of its partitions. */
 static enum status add_missing_indexes(const struct published *p, const struct object *was,
-                                       struct err *err)
+                                       int round, struct err *err)
 {
     struct restore_run *run = p->run;
     const struct table *t = was->table;
@@ -536,6 +536,8 @@ static enum status add_missing_indexes(const struct published *p, const struct o
     for (size_t i = 1; i < t->n_indexes; i++) {
         struct dependent d = {.kind = DEPENDENT_INDEX, .object = was, .at = i};
 
+        if (round_of(p->then, &d) != round)
+            break;
         TRY(session_catalog(run->session, err));
         catalog_unref(now);
         d.found_in = now = catalog_ref(run->session->catalog);
@@ -612,8 +614,11 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
     TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
-    for (size_t i = 0; restore_retries_indexes(run) && i < r->n_tables; i++)
-        TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), err));
+    for (int round = 0; restore_retries_indexes(run) && round <= PARTITION_LEVELS_MAX; round++) {
+        for (size_t i = 0; i < r->n_tables; i++)
+            TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), round,
+                                    err));
+    }
     if (r->dependents)
         TRY(add_dependents(&p, err));
 out:

@@ -80,6 +80,7 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .distrusts_code = r->skip_check,
                                  .detach_partitions = true,
                                  .attaches_later = r->dependents,
+                                 .states_attached_indexes = true,
                                  .omit_privileges = r->inert && r->kind == RESTORE_TABLES,
                                  .omit_placement = r->drop_placement,
                                  .omit_outside_parents = r->drop_foreign_keys};

@@ -54,6 +54,8 @@ struct dump_options {
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
     bool attaches_later; /* so all foreign keys to its partitioned table are left out until then */
+    /* Says which of a partition's equal indexes is attached. Only a restore can change that. */
+    bool states_attached_indexes;
     /* Otherwise a domain's default and checks are added later only if the order of ids asks it. */
     bool postpones_domain_parts;
     bool postpones_table_parts; /* likewise for a table's defaults and checks */
@@ -100,6 +102,11 @@ void dump_each_need_but(const struct dump_options *o, const struct object *of,
 void dump_each_role(const struct catalog *c, const struct object *of, dump_need_fn fn, void *arg);
 void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,
                                  void *arg);
+
+/* Lists the parent's indexes to which one of the partition is attached, and returns their number.
+ * Keys come first, because an index that a key gives up can serve any equal index. */
+size_t dump_attached_indexes(const struct table *parent, const struct table *partition,
+                             const struct index *out[CATALOG_INDEXES_MAX]);
 
 /* Returns the ALTER TABLE that gives the trigger of this name on `table` the state of `trigger`. */
 const char *dump_trigger_state(const struct catalog *c, const struct object *table,

@@ -683,13 +683,43 @@ bool dump_is_attached(const struct dumper *d, const struct table *t)
            (!d->o->detach_partitions || dump_is_printed(d, t->partition_of));
 }
 
+size_t dump_attached_indexes(const struct table *parent, const struct table *partition,
+                             const struct index *out[CATALOG_INDEXES_MAX])
+{
+    size_t n = 0;
+
+    for (int is_key = 1; is_key >= 0; is_key--) {
+        for (const struct index *ix = parent->indexes; ix < parent->indexes + parent->n_indexes;
+             ix++) {
+            if (dump_is_key(parent, ix) == is_key && partition_index(partition, ix) != NULL)
+                out[n++] = ix;
+        }
+    }
+    return n;
+}
+
 /* The partition has its indexes and checks by now, so they keep their names. */
 void dump_attach(const struct dumper *d, const struct object *o)
 {
-    if (o->table != NULL && dump_is_attached(d, o->table))
-        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
-                  dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
-                  dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+    const struct index *above[CATALOG_INDEXES_MAX];
+    const struct object *parent;
+    size_t n;
+
+    if (o->table == NULL || !dump_is_attached(d, o->table))
+        return;
+    parent = catalog_object_by_id(d->catalog, o->table->partition_of);
+    dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s", dump_name(d, parent),
+              dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+    n = d->o->states_attached_indexes ? dump_attached_indexes(parent->table, o->table, above) : 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct index *own = partition_index(o->table, above[i]);
+
+        if (is_finished(d, parent->table, above[i]))
+            emit_for_index(d, parent, above[i],
+                           arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
+                                        names_show_index(parent->table, above[i], d->mem),
+                                        names_show_index(o->table, own, d->mem)));
+    }
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)

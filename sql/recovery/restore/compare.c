@@ -136,18 +136,6 @@ static void add_columns(struct definitions *d, const struct object *o, struct ar
     }
 }
 
-/* ATTACH PARTITION chooses among equal keys, and no statement shows its choice. Other indexes are
- * not listed, because the restore may have left them out. */
-static void add_attached_keys(struct definitions *d, const struct table *t, struct arena *mem)
-{
-    for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (ix->constraint && ix->parent_link != 0)
-            *ARRAY_PUSH(d) =
-                arena_printf(mem, "key \"%s\" of partition \"%s\" is attached to its table's",
-                             ix->name, t->name);
-    }
-}
-
 void definitions_add(struct definitions *d, const struct dump_statement *statement,
                      struct arena *mem)
 {
@@ -170,9 +158,6 @@ void definitions_add(struct definitions *d, const struct dump_statement *stateme
         if (strncmp(statement->sql, views[i], strlen(views[i])) == 0)
             add_columns(d, statement->of, mem);
     }
-    if (statement->of != NULL && statement->of->table != NULL &&
-        strstr(sql, " ATTACH PARTITION ") != NULL)
-        add_attached_keys(d, statement->of->table, mem);
 }
 
 static int by_text(const void *a, const void *b)

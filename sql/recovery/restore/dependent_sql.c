@@ -1,6 +1,7 @@
 /* The statements that add a dependent to its object again. */
 #include "base/text.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -40,6 +41,32 @@ static const char *default_sql(const struct dependent *d, const struct pg_text_s
                         pg_default_text(text, t, &t->columns[d->at]));
 }
 
+static const char *attachment_sql(const struct dependent *d, const struct pg_text_source *text)
+{
+    const struct table *parent = d->now->table, *partition = d->item->table;
+    const struct index *above[CATALOG_INDEXES_MAX];
+    size_t n = dump_attached_indexes(d->object->table, partition, above);
+    struct buf sql = {0};
+
+    buf_printf(&sql, "ALTER TABLE %s ATTACH PARTITION %s %s;",
+               names_show_full(text->catalog, d->object, text->mem),
+               names_show_full(text->catalog, d->item, text->mem),
+               pg_partition_bound_text(text, partition));
+    for (size_t i = 0; parent->partitioning != NULL && i < n; i++) {
+        const struct index *is =
+            parent->id == d->object->id ? table_index_by_id(parent, above[i]->id) : NULL;
+
+        if (is == NULL)
+            is = table_index(parent, above[i]->name);
+        if (is != NULL && is->link != 0)
+            buf_printf(
+                &sql, "ALTER INDEX %s ATTACH PARTITION %s;",
+                names_show_index(parent, is, text->mem),
+                names_show_index(partition, partition_index(partition, above[i]), text->mem));
+    }
+    return buf_finish(&sql, text->mem);
+}
+
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o)
 {
     const struct pg_text_source text = {.catalog = o->catalog, .env = o->env, .mem = o->mem};
@@ -59,10 +86,7 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
                             d->item->table != NULL ? names_show_full(o->catalog, d->item, o->mem)
                                                    : dump_ident(d->item->name, o->mem));
     case DEPENDENT_ATTACHMENT:
-        return arena_printf(o->mem, "ALTER TABLE %s ATTACH PARTITION %s %s",
-                            names_show_full(o->catalog, d->object, o->mem),
-                            names_show_full(o->catalog, d->item, o->mem),
-                            pg_partition_bound_text(&text, d->item->table));
+        return attachment_sql(d, &text);
     case DEPENDENT_DEFAULT:
         return default_sql(d, &text);
     case DEPENDENT_DOMAIN_CHECK:
