@@ -600,6 +600,7 @@ replica_identity(A) ::= NOTHING. { A = (struct replica_clause){REPLICA_NOTHING, 
 replica_identity(A) ::= USING INDEX colid(N). {
     A = (struct replica_clause){REPLICA_INDEX, N.name};
 }
+replica_identity(A) ::= USING INDEX NULL. { A = (struct replica_clause){REPLICA_INDEX, NULL}; }
 opt_set_data ::= .
 opt_set_data ::= SET DATA.
 %type identity_settings {struct sequence_options}

@@ -607,9 +607,10 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
     const struct table *t = o->table;
     const struct index *ix = table_declared_identity(t);
 
-    if (t->replica_identity == REPLICA_INDEX && ix != NULL)
+    if (t->replica_identity == REPLICA_INDEX)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
-                  dump_name(d, o), dump_ident(ix->name, d->mem));
+                  dump_name(d, o),
+                  ix != NULL && is_finished(d, t, ix) ? dump_ident(ix->name, d->mem) : "NULL");
     else if (t->replica_identity != REPLICA_DEFAULT)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
