@@ -277,6 +277,11 @@ const char *pg_column_text(const struct pg_text_source *from, const struct table
         return buf_finish(&out, from->mem);
     }
     text = print_noting(from, t, c->computed_sql, TYPE_UNKNOWN, -1, &call);
+    /* A change of its type can leave only a column of a cast, and CREATE INDEX reads that so. */
+    for (uint16_t i = 0; !call && i < t->n_columns; i++) {
+        if (!t->columns[i].hidden && strcmp(text, pg_column_text(from, t, i)) == 0)
+            return text;
+    }
     return call ? text : arena_printf(from->mem, "(%s)", text);
 }
 
