@@ -93,3 +93,20 @@ struct guest_factory guest_sessions(struct sql_database *db, uint32_t database)
 {
     return (struct guest_factory){open_guest, close_guest, db, database};
 }
+
+static enum status open_restoring_guest(const struct guest_factory *f,
+                                        const struct guest_request *request,
+                                        struct run_options *out, struct err *err)
+{
+    enum status st = open_guest(f, request, out, err);
+
+    if (st == ST_OK)
+        session_feign_sequences(out->pool->session);
+    return st;
+}
+
+struct guest_factory guests_of_session(const struct session *s)
+{
+    return (struct guest_factory){s->routines.no_triggers ? open_restoring_guest : open_guest,
+                                  close_guest, s->db, s->database};
+}

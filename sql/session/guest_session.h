@@ -13,6 +13,9 @@
 
 /* `database` is as in struct guest_factory. */
 struct guest_factory guest_sessions(struct sql_database *db, uint32_t database);
+/* Those for a statement of the session. In a restore, their functions may call nextval() and
+ * setval(), which then change no sequence. */
+struct guest_factory guests_of_session(const struct session *s);
 /* Changes the options of a guest's statement so that it reads as the host does. */
 void guest_adjust_run(const struct session *s, struct run_options *io);
 
@@ -25,5 +28,7 @@ enum status session_open_inside(struct sql_database *db, const struct session_op
  * name. Sets owner->stored_author. */
 enum status guest_guard_path(struct session *s, const struct catalog *c, struct func_user *owner,
                              struct err *err) MRD_CHECKED;
+/* session_sequence.c: from now on, nextval() and setval() change only what the session sees. */
+void session_feign_sequences(struct session *s);
 
 #endif

@@ -537,7 +537,7 @@ static struct ddl_env statement_env(struct session *s, bool in_block, bool *chan
                             .pending_builds = &s->pending_builds,
                             .jobs = s->db->opts.jobs,
                             .env = &s->env,
-                            .guests = guest_sessions(s->db, s->database),
+                            .guests = guests_of_session(s),
                             .memory = s->pool.budget,
                             .cancel = &s->cancel,
                             .leave = &s->left,

@@ -9,6 +9,7 @@
 #include "sql/session/altered_tables.h"
 #include "sql/session/currvals.h"
 #include "sql/session/delegation_int.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_int.h"
 #include "sql/session/session_mode.h"
@@ -384,6 +385,50 @@ void session_open_sequences(struct session *s)
     s->sequences->currvals.is_seeded = &s->state_report.seeded;
     s->env.sequences = &s->sequences->calls;
     s->own_sequences.space = s->db->opts.space;
+}
+
+/* It starts over at the bound, since the real sequence is not used up. */
+static enum status feign_next(void *arg, int64_t oid, int64_t *out, struct err *err)
+{
+    struct session *s = arg;
+    struct sequence_state state = {.called = true};
+    struct sequence cycling;
+    struct object copy;
+    const struct object *o;
+    const int64_t *last;
+    enum status st;
+
+    TRY(sequence_of(s, oid, 0, &o, err));
+    copy = *o;
+    cycling = *o->sequence;
+    cycling.cycle = true;
+    copy.sequence = &cycling;
+    last = currvals_find(session_currvals(s), o->id);
+    if (last != NULL && !cycling.reversed)
+        state.last = *last;
+    else
+        TRY(sequence_get(s->txn, o->id, TXN_LOCK_NONE, &state, err));
+    TRY(sequence_advance(&copy, &state, out, err));
+    currvals_note(session_currvals(s), o->id, *out);
+    session_currvals(s)->now.latest = o->id;
+out:
+    return st;
+}
+
+static enum status feign_set(void *arg, int64_t oid, int64_t value, bool called, struct err *err)
+{
+    const struct object *o;
+    enum status st = sequence_of(arg, oid, RIGHT_UPDATE, &o, err);
+
+    if (st == ST_OK && called)
+        currvals_note(session_currvals(arg), o->id, value);
+    return st;
+}
+
+void session_feign_sequences(struct session *s)
+{
+    s->sequences->calls.next = s->sequences->calls.next_uncached = feign_next;
+    s->sequences->calls.set = feign_set;
 }
 
 void session_reset_sequence_demand(struct session *s)

@@ -414,7 +414,7 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
                                     .cancel = &s->cancel,
                                     .deadline_mono_ns = session_deadline(s),
                                     .env = &s->env,
-                                    .guests = guest_sessions(s->db, s->database),
+                                    .guests = guests_of_session(s),
                                     .row = out->row,
                                     .arg = out->arg};
     enum status st = session_catalog(s, err); /* literals in functions look up names in it */
