@@ -17,6 +17,8 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
+enum { ROUNDS = PARTITION_LEVELS_MAX + 1, TURNS = 2 * ROUNDS + 1 }; /* see round_of(), turn_of() */
+
 /* Parts are added by statements, so those must use the names that restored relations have got. */
 struct published {
     struct restore_run *run;
@@ -407,6 +409,15 @@ static int round_of(const struct catalog *then, const struct dependent *d)
     return depth;
 }
 
+/* Other parts may name an index, and an attached partition keeps only the inherited indexes and
+ * defaults that its table has by then. */
+static int turn_of(const struct catalog *then, const struct dependent *d)
+{
+    if (d->kind == DEPENDENT_INDEX)
+        return round_of(then, d);
+    return d->kind == DEPENDENT_DEFAULT ? ROUNDS : ROUNDS + 1 + round_of(then, d);
+}
+
 static bool references_above(const struct catalog *then, const struct table *t,
                              const struct table *partition)
 {
@@ -455,9 +466,9 @@ static enum status add_dependents(const struct published *p, struct err *err)
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, p->then, now, &run->mem);
     is_added = arena_zalloc(&run->mem, all.n + 1);
-    for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
+    for (int turn = 0; turn < TURNS; turn++) {
         for (size_t i = 0; i < all.n; i++) {
-            if (round_of(p->then, &all.items[i]) == round)
+            if (turn_of(p->then, &all.items[i]) == turn)
                 TRY(add_in_order(p, all, i, is_added, err));
         }
     }
@@ -614,7 +625,7 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
     TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
-    for (int round = 0; restore_retries_indexes(run) && round <= PARTITION_LEVELS_MAX; round++) {
+    for (int round = 0; restore_retries_indexes(run) && round < ROUNDS; round++) {
         for (size_t i = 0; i < r->n_tables; i++)
             TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), round,
                                     err));

@@ -201,10 +201,11 @@ static void put_defaults(const struct catalogs *s, const struct dependent *d, st
         const struct column *own = &was->columns[i];
         int then = table_column(above, own->name), now = table_column(parent->table, own->name);
         const struct column *today = now >= 0 ? &parent->table->columns[now] : NULL;
+        int restored = table_column(partition->table, own->name);
 
         if (own->hidden || then < 0 || today == NULL || today->identity != IDENTITY_NONE ||
-            !same_text(own->default_sql, above->columns[then].default_sql) ||
-            same_text(own->default_sql, today->default_sql))
+            !same_text(own->default_sql, above->columns[then].default_sql) || restored < 0 ||
+            same_text(partition->table->columns[restored].default_sql, today->default_sql))
             continue;
         buf_printf(out, "ALTER TABLE %s ALTER COLUMN %s ",
                    names_show_full(s->now, partition, s->mem), dump_ident(own->name, s->mem));

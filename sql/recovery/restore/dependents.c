@@ -569,6 +569,29 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
+/* Objects are created before the parts of tables in use, so those that name the index are lost. */
+static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix)
+{
+    size_t first = s->found.n;
+
+    for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
+        if (ref_index(s->then, l->from, l->ref) == ix)
+            add_referrer(s, l);
+    }
+    for (struct dependent *d = s->found.items + first; d < s->found.items + s->found.n; d++) {
+        if (d->kind != DEPENDENT_OBJECT)
+            continue;
+        d->kind = DEPENDENT_LOST;
+        d->why_lost = arena_printf(s->mem, "it names index %s, which comes back last", ix->name);
+    }
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *below = catalog_table_by_id(s->then, t->partitioning->items[i].table);
+
+        if (partition_index(below, ix) != NULL && !restore_spec_has(s->r, below->id))
+            add_index_referrers(s, below, partition_index(below, ix));
+    }
+}
+
 /* The script leaves out a restored table's key to a table above a restored partition, which holds
  * only once the partition is attached. */
 static void add_own_key(struct search *s, const struct ref_link *l)
@@ -676,8 +699,10 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
     for (size_t i = 0; i < s.found.n; i++) {
         const struct dependent *d = &s.found.items[i];
 
-        if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL ||
-                               object_is_matview(d->object)))
+        if (d->kind == DEPENDENT_INDEX)
+            add_index_referrers(&s, d->object->table, &d->object->table->indexes[d->at]);
+        else if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL ||
+                                    object_is_matview(d->object)))
             add_referrers(&s, d->object->id);
     }
     for (size_t i = 0; i < r->n_schemas; i++) {
