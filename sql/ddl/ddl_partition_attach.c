@@ -255,8 +255,8 @@ static enum status link_index(struct change *c, const struct named_index *parent
     return put_table(c, copy, err);
 }
 
-/* ATTACH PARTITION has chosen among equal indexes, and a restore says which one it should have
- * been. The two change places, unless an index of the parent would then lack a partner. */
+/* A restore says which index is attached. If ATTACH PARTITION has chosen an equal one, the two
+ * change places, unless an index of the parent would then lack a partner. */
 static enum status exchange_index(struct change *c, const struct named_index *parent,
                                   const struct qual_name *name, struct err *err)
 {
@@ -269,13 +269,14 @@ static enum status exchange_index(struct change *c, const struct named_index *pa
         return ST_OK;
     chosen = partition_index(t, parent->index);
     former = partition_parent_index(parent->table, own);
-    if (chosen == NULL || chosen == own ||
-        !ddl_index_matches(c, t, own, parent->table, parent->index) ||
-        (former != NULL && !ddl_index_matches(c, t, chosen, parent->table, former)))
+    if (chosen == own || !ddl_index_matches(c, t, own, parent->table, parent->index) ||
+        (former != NULL &&
+         (chosen == NULL || !ddl_index_matches(c, t, chosen, parent->table, former))))
         return ST_OK;
     copy = table_copy(c, t, 0);
     indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
-    indexes[chosen - t->indexes].parent_link = own->parent_link;
+    if (chosen != NULL)
+        indexes[chosen - t->indexes].parent_link = own->parent_link;
     indexes[own - t->indexes].parent_link = parent->index->link;
     return put_table(c, copy, err);
 }

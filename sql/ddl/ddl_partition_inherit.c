@@ -1,5 +1,6 @@
 /* The indexes and constraints that a partition has because its parent has them. */
 #include "base/text.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
@@ -185,13 +186,15 @@ bool ddl_has_not_nulls_of(const struct table *t, const struct table *parent)
 enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t first,
                         struct err *err)
 {
+    /* A restore attaches each index by its name, since a partition may lack one. */
+    bool takes_indexes = first != 0 || !schema_is_staged(b->c->catalog, parent->schema);
     enum status st = ST_OK;
 
     for (const struct column *c = parent->columns; c < parent->columns + parent->n_columns; c++) {
         if (!c->hidden && c->not_null)
             b->columns[table_column(b->t, c->name)].not_null = true;
     }
-    for (size_t i = table_has_row_id(parent); i < parent->n_indexes; i++) {
+    for (size_t i = table_has_row_id(parent); takes_indexes && i < parent->n_indexes; i++) {
         if (parent->indexes[i].link >= first)
             TRY(inherit_index(b, parent, &parent->indexes[i], err));
     }

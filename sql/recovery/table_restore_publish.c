@@ -277,6 +277,10 @@ static enum status print_part(const struct published *p, struct dependent d, con
     struct session_names saved;
     enum status st = ST_OK;
 
+    if (d.kind == DEPENDENT_ATTACHMENT) { /* its table may have got indexes back */
+        TRY(session_catalog(run->session, err));
+        d.now = catalog_object_by_id(run->session->catalog, d.now->id);
+    }
     if (d.renamed.schema != NULL) {
         struct new_name *names = ARENA_COPY(&run->mem, p->names, p->n_names, 1);
 
@@ -555,7 +559,8 @@ static enum status add_missing_indexes(const struct published *p, const struct o
         d.now = restore_namesake(p->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
             restore_skips_index(&run->request, t, &t->indexes[i]) ||
-            (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
+            (dependent_index_is_inherited(p->then, t, &t->indexes[i]) &&
+             d.now->table->partition_of != 0))
             continue;
         d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);
         TRY(add_part(p, &d, err));

@@ -54,7 +54,7 @@ struct dump_options {
     /* A partition whose partitioned table is not printed becomes an ordinary table. */
     bool detach_partitions;
     bool attaches_later; /* so all foreign keys to its partitioned table are left out until then */
-    /* Says which of a partition's equal indexes is attached. Only a restore can change that. */
+    /* Attaches each index of a partition by its name, which only a restore can run. */
     bool states_attached_indexes;
     /* Otherwise a domain's default and checks are added later only if the order of ids asks it. */
     bool postpones_domain_parts;
@@ -103,6 +103,8 @@ void dump_each_role(const struct catalog *c, const struct object *of, dump_need_
 void dump_each_role_but_grantees(const struct catalog *c, const struct object *of, dump_need_fn fn,
                                  void *arg);
 
+/* Is no job building the index, or one that is attached to it? */
+bool dump_index_is_built(const struct catalog *c, const struct table *t, const struct index *ix);
 /* Lists the parent's indexes to which one of the partition is attached, and returns their number.
  * Keys come first, because an index that a key gives up can serve any equal index. */
 size_t dump_attached_indexes(const struct table *parent, const struct table *partition,

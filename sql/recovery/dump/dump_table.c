@@ -70,11 +70,24 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
     return NULL;
 }
 
-/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
- * printed, ATTACH would give it to that partition, whose rows may violate it. */
+bool dump_index_is_built(const struct catalog *c, const struct table *t, const struct index *ix)
+{
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *below = catalog_table_by_id(c, t->partitioning->items[i].table);
+        const struct index *own = partition_index(below, ix);
+
+        if (own != NULL && !dump_index_is_built(c, below, own))
+            return false;
+    }
+    return ix->state == INDEX_PUBLIC;
+}
+
+/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. Except in a
+ * restore, ATTACH would give it to that partition, whose rows may violate it. */
 static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
 {
-    return partition_index_is_valid(d->catalog, t, ix);
+    return d->o->states_attached_indexes ? dump_index_is_built(d->catalog, t, ix)
+                                         : partition_index_is_valid(d->catalog, t, ix);
 }
 
 /* CREATE TABLE */
@@ -503,8 +516,9 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
         add_exclusion(d, table, ix);
         return;
     }
-    buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
-               dump_ident(ix->name, d->mem), dump_name(d, table),
+    buf_printf(&sql, "CREATE %sINDEX %s ON %s%s %s(", index_is_unique(ix) ? "UNIQUE " : "",
+               dump_ident(ix->name, d->mem),
+               partition_index_is_valid(d->catalog, t, ix) ? "" : "ONLY ", dump_name(d, table),
                strcmp(index_method_name(ix), "btree") != 0
                    ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
                    : "");

@@ -249,3 +249,12 @@ const char *dependent_partitions_sql(const struct dependent *d, const struct res
     }
     return buf_finish(&sql, mem);
 }
+
+bool dependent_index_is_inherited(const struct catalog *then, const struct table *t,
+                                  const struct index *ix)
+{
+    const struct table *parent = partition_parent(then, t);
+    const struct index *above = parent != NULL ? partition_parent_index(parent, ix) : NULL;
+
+    return above != NULL && partition_index_is_valid(then, parent, above);
+}

@@ -67,6 +67,19 @@ static const char *attachment_sql(const struct dependent *d, const struct pg_tex
     return buf_finish(&sql, text->mem);
 }
 
+/* The index above it was created ON ONLY its table, because some partition lacks it. */
+static void put_index_attachment(const struct dependent *d, const struct pg_text_source *text,
+                                 struct buf *out)
+{
+    const struct table *t = d->object->table, *parent = partition_parent(text->catalog, t);
+    const struct index *own = &t->indexes[d->at];
+
+    if (own->parent_link != 0 && d->now->table->partition_of != 0)
+        buf_printf(out, "ALTER INDEX IF EXISTS %s ATTACH PARTITION %s;",
+                   names_show_index(parent, partition_parent_index(parent, own), text->mem),
+                   names_show_index(t, own, text->mem));
+}
+
 const char *dependent_sql(const struct dependent *d, const struct dump_options *o)
 {
     const struct pg_text_source text = {.catalog = o->catalog, .env = o->env, .mem = o->mem};
@@ -116,5 +129,7 @@ const char *dependent_sql(const struct dependent *d, const struct dump_options *
     picking.emit = pick;
     picking.arg = &p;
     dump_objects(&picking, &d->object, 1);
+    if (d->kind == DEPENDENT_INDEX && p.sql.len > 0)
+        put_index_attachment(d, &text, &p.sql);
     return buf_finish(&p.sql, o->mem);
 }

@@ -424,7 +424,8 @@ static void add_part(struct search *s, const struct ref_link *l, struct dependen
     enum namesake found = NAMESAKE_NONE;
 
     if (r->part == PART_INDEX) {
-        if (was->indexes[r->at].parent_link != 0 && is->partition_of != 0)
+        if (dependent_index_is_inherited(s->then, was, &was->indexes[r->at]) &&
+            is->partition_of != 0)
             return;
         if (table_index(is, name) != NULL)
             found = compare_ids(was->indexes[r->at].id, table_index(is, name)->id);

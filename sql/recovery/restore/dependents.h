@@ -46,6 +46,9 @@ struct dependents {
 /* Lists them in mem, apart from what the request restores. */
 struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
                                           const struct catalog *now, struct arena *mem);
+/* Would creating its parent's index create this index of a partition too? */
+bool dependent_index_is_inherited(const struct catalog *then, const struct table *t,
+                                  const struct index *ix);
 /* Returns the name of a policy or trigger. */
 const char *dependent_rule_name(const struct object *rule);
 /* Says that it is not restored, and why if that is known. */

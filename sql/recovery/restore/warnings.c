@@ -134,10 +134,10 @@ static void warn_of_indexes(const struct restore_check *c, const struct object *
     const struct table *t = o->table;
 
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (ix->link != 0 && !partition_index_is_valid(c->then->catalog, t, ix))
+        if (ix->link != 0 && !dump_index_is_built(c->then->catalog, t, ix))
             c->warn(c->arg, arena_printf(c->then->mem,
-                                         "index %s of table %s is not restored, because some "
-                                         "partitions lack it",
+                                         "index %s of table %s is not restored, because it was "
+                                         "being built",
                                          ix->name, check_shown(c, o)));
     }
 }
