@@ -18,7 +18,7 @@ from dump_restore import psql, run
 DATABASE = f"dropped_{os.getpid()}"  # Several runs may share a server.
 COLUMNS = "k int NOT NULL, a bigint, b bigint, c text"
 START = ["CREATE SCHEMA s", "CREATE SCHEMA u", "CREATE PUBLICATION pub",
-         "CREATE FUNCTION public.fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'"]
+         "CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'"]
 # pg_dump does not show which of a partition's foreign keys are inherited.
 INHERITED_KEYS = """SELECT k.conrelid::regclass, k.conname, above.conname
     FROM pg_constraint k JOIN pg_constraint above ON above.oid = k.conparentid
@@ -54,9 +54,9 @@ class Schema:
 
     def value(self):
         sequence = self.pick(self.sequences)
-        return self.rng.choice([f"nextval('{sequence}')", f"nextval('{sequence}') + {self.constant()}",
-                                f"nextval('{sequence}') + nextval('{self.pick(self.sequences)}')",
-                                self.constant()])
+        return self.rng.choice([
+            f"nextval('{sequence}')", f"nextval('{sequence}') + {self.constant()}",
+            f"nextval('{sequence}') + nextval('{self.pick(self.sequences)}')", self.constant()])
 
     def table(self):
         rng, parent = self.rng, self.pick(self.parents)
@@ -81,8 +81,9 @@ class Schema:
             for each in table, self.pick(self.tables):
                 yield f"CREATE INDEX ON {each} ((b + {constant}))"
             return
+        key = rng.choice(["PRIMARY KEY", "UNIQUE"])
         yield rng.choice([
-            f"ALTER TABLE {table} ADD CONSTRAINT {name} {rng.choice(['PRIMARY KEY', 'UNIQUE'])} (k)",
+            f"ALTER TABLE {table} ADD CONSTRAINT {name} {key} (k)",
             f"CREATE UNIQUE INDEX {name} ON {table} (k)", f"CREATE INDEX {name} ON {table} (b)"])
         self.indexes.append(f"{table.split('.')[0]}.{name}")
         if rng.random() < 0.2:
@@ -106,7 +107,8 @@ class Schema:
             (f"CREATE TRIGGER {name} BEFORE INSERT ON {table} FOR EACH ROW"
              f" WHEN (NEW.b > {self.value()}) EXECUTE FUNCTION fire()", "TRIGGER"),
             (f"ALTER PUBLICATION pub ADD TABLE {table}", ""),
-            (f"GRANT SELECT ON {self.pick(self.tables, self.views, self.sequences)} TO PUBLIC", "")])
+            (f"GRANT SELECT ON {self.pick(self.tables, self.views, self.sequences)} TO PUBLIC",
+             "")])
         yield statement
         if kind and rng.random() < 0.3:
             yield f"COMMENT ON {kind} {name} ON {table} IS '{name}'"
