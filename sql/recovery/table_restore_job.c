@@ -274,6 +274,12 @@ enum status restore_find_position(struct restore_run *run, const struct object *
                      "sequence %s has no values left, because it has reached its bound since; "
                      "raise that with ALTER SEQUENCE and use setval() to skip the later values",
                      names_show_full(run->then, was, &run->mem));
+    else if (st == ST_OK && out->called && !target->cycle &&
+             out->last == (target->increment > 0 ? target->max : target->min))
+        restore_warn(run,
+                     "sequence %s has no values left; if nodes had only reserved the last ones, "
+                     "get them back with setval()",
+                     names_show_full(run->then, was, &run->mem));
     return st;
 }
 
