@@ -632,6 +632,31 @@ static void warn_of_matching_by_name(const struct restore_check *c)
                         "found by name; check for renames in between");
 }
 
+/* They were not dropped, so they are no dependents that could come back. */
+static void warn_of_users_of_original(const struct restore_check *c, uint32_t id)
+{
+    const struct object *original = catalog_object_by_id(c->now, id);
+    struct arena *mem = c->then->mem;
+
+    for (const struct ref_link *l = original != NULL ? refs_to(c->now, id) : NULL; l != NULL;
+         l = l->next) {
+        bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
+        const struct object *user =
+            is_rule ? catalog_object_by_id(c->now, l->from->schema) : l->from;
+        const struct object *was = catalog_object_by_id(c->then->catalog, user->id);
+
+        if (l->ref->strength != REF_NORMAL || was == NULL ||
+            restore_creates(c->request, c->then->catalog, was))
+            continue;
+        c->warn(c->arg, arena_printf(mem,
+                                     "what uses the renamed original %s, such as %s %s, does not "
+                                     "pass to the restored table",
+                                     names_show_full(c->now, original, mem), object_noun(user),
+                                     names_show_full(c->now, user, mem)));
+        return;
+    }
+}
+
 void check_warn(const struct restore_check *c)
 {
     const struct restore_spec *r = c->request;
@@ -642,6 +667,9 @@ void check_warn(const struct restore_check *c)
     if (r->destination[0] == '\0' && catalog_mode(c->source->all).kind == CLUSTER_MODE_STANDBY)
         c->warn(c->arg, "this cluster was a standby at that time, so the old primary's backups may "
                         "have later rows; restore from their destination to get those");
+    for (size_t i = 0; r->dependents && r->same_cluster && i < r->n_tables; i++)
+        if (catalog_table_by_id(then, r->tables[i].source)->partition_of == 0)
+            warn_of_users_of_original(c, r->tables[i].source);
     if (r->kind == RESTORE_DATABASE)
         warn_of_builtin_names(c);
     else if (r->same_cluster && r->n_schemas == 0)
