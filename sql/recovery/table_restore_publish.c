@@ -17,6 +17,8 @@
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
 
+enum { ROUNDS = PARTITION_LEVELS_MAX + 1, TURNS = 2 * ROUNDS + 1 }; /* see round_of(), turn_of() */
+
 /* Parts are added by statements, so those must use the names that restored relations have got. */
 struct published {
     struct restore_run *run;
@@ -275,6 +277,10 @@ static enum status print_part(const struct published *p, struct dependent d, con
     struct session_names saved;
     enum status st = ST_OK;
 
+    if (d.kind == DEPENDENT_ATTACHMENT) { /* its table may have got indexes back */
+        TRY(session_catalog(run->session, err));
+        d.now = catalog_object_by_id(run->session->catalog, d.now->id);
+    }
     if (d.renamed.schema != NULL) {
         struct new_name *names = ARENA_COPY(&run->mem, p->names, p->n_names, 1);
 
@@ -407,6 +413,15 @@ static int round_of(const struct catalog *then, const struct dependent *d)
     return depth;
 }
 
+/* Other parts may name an index, and an attached partition keeps only the inherited indexes and
+ * defaults that its table has by then. */
+static int turn_of(const struct catalog *then, const struct dependent *d)
+{
+    if (d->kind == DEPENDENT_INDEX)
+        return round_of(then, d);
+    return d->kind == DEPENDENT_DEFAULT ? ROUNDS : ROUNDS + 1 + round_of(then, d);
+}
+
 static bool references_above(const struct catalog *then, const struct table *t,
                              const struct table *partition)
 {
@@ -455,9 +470,9 @@ static enum status add_dependents(const struct published *p, struct err *err)
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, p->then, now, &run->mem);
     is_added = arena_zalloc(&run->mem, all.n + 1);
-    for (int round = 0; round <= PARTITION_LEVELS_MAX; round++) {
+    for (int turn = 0; turn < TURNS; turn++) {
         for (size_t i = 0; i < all.n; i++) {
-            if (round_of(p->then, &all.items[i]) == round)
+            if (turn_of(p->then, &all.items[i]) == turn)
                 TRY(add_in_order(p, all, i, is_added, err));
         }
     }
@@ -526,7 +541,7 @@ out:
 
 /* The index of a partitioned table creates those of its partitions. */
 static enum status add_missing_indexes(const struct published *p, const struct object *was,
-                                       struct err *err)
+                                       int round, struct err *err)
 {
     struct restore_run *run = p->run;
     const struct table *t = was->table;
@@ -536,13 +551,16 @@ static enum status add_missing_indexes(const struct published *p, const struct o
     for (size_t i = 1; i < t->n_indexes; i++) {
         struct dependent d = {.kind = DEPENDENT_INDEX, .object = was, .at = i};
 
+        if (round_of(p->then, &d) != round)
+            break;
         TRY(session_catalog(run->session, err));
         catalog_unref(now);
         d.found_in = now = catalog_ref(run->session->catalog);
         d.now = restore_namesake(p->then, was, now, &run->mem);
         if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
             restore_skips_index(&run->request, t, &t->indexes[i]) ||
-            (t->indexes[i].parent_link != 0 && d.now->table->partition_of != 0))
+            (dependent_index_is_inherited(p->then, t, &t->indexes[i]) &&
+             d.now->table->partition_of != 0))
             continue;
         d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);
         TRY(add_part(p, &d, err));
@@ -612,8 +630,11 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
     TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
-    for (size_t i = 0; restore_retries_indexes(run) && i < r->n_tables; i++)
-        TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), err));
+    for (int round = 0; restore_retries_indexes(run) && round < ROUNDS; round++) {
+        for (size_t i = 0; i < r->n_tables; i++)
+            TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), round,
+                                    err));
+    }
     if (r->dependents)
         TRY(add_dependents(&p, err));
 out:

@@ -70,11 +70,24 @@ static const struct constraint *interleaving(const struct dumper *d, const struc
     return NULL;
 }
 
-/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. If it were
- * printed, ATTACH would give it to that partition, whose rows may violate it. */
+bool dump_index_is_built(const struct catalog *c, const struct table *t, const struct index *ix)
+{
+    for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *below = catalog_table_by_id(c, t->partitioning->items[i].table);
+        const struct index *own = partition_index(below, ix);
+
+        if (own != NULL && !dump_index_is_built(c, below, own))
+            return false;
+    }
+    return ix->state == INDEX_PUBLIC;
+}
+
+/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. Except in a
+ * restore, ATTACH would give it to that partition, whose rows may violate it. */
 static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
 {
-    return partition_index_is_valid(d->catalog, t, ix);
+    return d->o->states_attached_indexes ? dump_index_is_built(d->catalog, t, ix)
+                                         : partition_index_is_valid(d->catalog, t, ix);
 }
 
 /* CREATE TABLE */
@@ -503,8 +516,9 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
         add_exclusion(d, table, ix);
         return;
     }
-    buf_printf(&sql, "CREATE %sINDEX %s ON %s %s(", index_is_unique(ix) ? "UNIQUE " : "",
-               dump_ident(ix->name, d->mem), dump_name(d, table),
+    buf_printf(&sql, "CREATE %sINDEX %s ON %s%s %s(", index_is_unique(ix) ? "UNIQUE " : "",
+               dump_ident(ix->name, d->mem),
+               partition_index_is_valid(d->catalog, t, ix) ? "" : "ONLY ", dump_name(d, table),
                strcmp(index_method_name(ix), "btree") != 0
                    ? arena_printf(d->mem, "USING %s ", index_method_name(ix))
                    : "");
@@ -607,9 +621,10 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
     const struct table *t = o->table;
     const struct index *ix = table_declared_identity(t);
 
-    if (t->replica_identity == REPLICA_INDEX && ix != NULL)
+    if (t->replica_identity == REPLICA_INDEX)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
-                  dump_name(d, o), dump_ident(ix->name, d->mem));
+                  dump_name(d, o),
+                  ix != NULL && is_finished(d, t, ix) ? dump_ident(ix->name, d->mem) : "NULL");
     else if (t->replica_identity != REPLICA_DEFAULT)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
@@ -683,13 +698,43 @@ bool dump_is_attached(const struct dumper *d, const struct table *t)
            (!d->o->detach_partitions || dump_is_printed(d, t->partition_of));
 }
 
+size_t dump_attached_indexes(const struct table *parent, const struct table *partition,
+                             const struct index *out[CATALOG_INDEXES_MAX])
+{
+    size_t n = 0;
+
+    for (int is_key = 1; is_key >= 0; is_key--) {
+        for (const struct index *ix = parent->indexes; ix < parent->indexes + parent->n_indexes;
+             ix++) {
+            if (dump_is_key(parent, ix) == is_key && partition_index(partition, ix) != NULL)
+                out[n++] = ix;
+        }
+    }
+    return n;
+}
+
 /* The partition has its indexes and checks by now, so they keep their names. */
 void dump_attach(const struct dumper *d, const struct object *o)
 {
-    if (o->table != NULL && dump_is_attached(d, o->table))
-        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
-                  dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
-                  dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+    const struct index *above[CATALOG_INDEXES_MAX];
+    const struct object *parent;
+    size_t n;
+
+    if (o->table == NULL || !dump_is_attached(d, o->table))
+        return;
+    parent = catalog_object_by_id(d->catalog, o->table->partition_of);
+    dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s", dump_name(d, parent),
+              dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+    n = d->o->states_attached_indexes ? dump_attached_indexes(parent->table, o->table, above) : 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct index *own = partition_index(o->table, above[i]);
+
+        if (is_finished(d, parent->table, above[i]))
+            emit_for_index(d, parent, above[i],
+                           arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
+                                        names_show_index(parent->table, above[i], d->mem),
+                                        names_show_index(o->table, own, d->mem)));
+    }
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)
