@@ -68,10 +68,12 @@ static enum status merge_column(struct binder *b, struct block *k, const struct 
         bool right = item->join.join == JOIN_RIGHT ||
                      (item->join.join != JOIN_LEFT && pair[0] != l->value && pair[1] == r->value);
 
-        out->value = ARENA_COPY(b->mem, right ? pair[1] : pair[0], 1, 0);
+        out->value = ARENA_COPY(b->mem, pair[right], 1, 0);
         /* As in PostgreSQL, it keeps the collation of its side, but only a domain that both have. */
         if (decl_common(pair, 2).domain == 0)
             out->value->decl = (struct type_decl){.collation = out->value->decl.collation};
+        if (out->value->kind == BX_VAR && out->value->decl.domain != pair[right]->decl.domain)
+            out->value->stands_for = pair[right]; /* see merged_lacks_domain() */
     }
 out:
     return st;
@@ -113,6 +115,7 @@ static void give_name(struct binder *b, struct scope_column *c, const struct fro
         return;
     c->value->var.table = table; /* a star is written out by these */
     c->value->var.name = name;
+    c->value->stands_for = NULL;
 }
 
 /* USING and NATURAL: merged columns come first in the scope of the join. */

@@ -3,6 +3,7 @@
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/merged.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/temp_pins.h"
@@ -67,11 +68,16 @@ out:
     return st;
 }
 
+static bool is_plain_column(const struct bx *value)
+{
+    return value->kind == BX_VAR && !merged_lacks_domain(value);
+}
+
 /* The name that says what the star said of this column. */
 static struct expr *column_named(struct binder *b, const struct bx *value, const char *name)
 {
     struct expr *e = arena_zalloc(b->mem, sizeof *e);
-    const char *table = value->kind == BX_VAR ? value->var.table : NULL;
+    const char *table = is_plain_column(value) ? value->var.table : NULL;
 
     *e = (struct expr){.kind = EXPR_COLUMN, .depth = 1, .column.stored = true};
     e->column.n_names = table == NULL ? 1 : 2;
@@ -84,13 +90,13 @@ static struct expr *column_named(struct binder *b, const struct bx *value, const
 /* A column that USING has merged, by those that it is made of. */
 static void put_merged(struct buf *out, const struct bx *value, struct arena *mem)
 {
-    if (value->kind == BX_VAR) {
+    if (is_plain_column(value)) {
         deparse_ident(out, value->var.table);
         buf_put_u8(out, '.');
         deparse_ident(out, value->var.name);
-    } else if (value->kind == BX_CAST) {
+    } else if (value->kind == BX_CAST || value->kind == BX_VAR) {
         buf_printf(out, "CAST(");
-        put_merged(out, value->cast.arg, mem);
+        put_merged(out, value->kind == BX_CAST ? value->cast.arg : value->stands_for, mem);
         buf_printf(out, " AS %s)", type_spelling(value->type, value->typmod, mem));
     }
     for (size_t i = 0; value->kind == BX_COALESCE && i < value->list.n; i++) {
@@ -145,9 +151,9 @@ void bind_note_stars(struct binder *b, const struct query *q, const struct targe
                 continue;
             }
             all->items[at].expr = column_named(b, value, q->names[at]);
-            if (value->kind == BX_VAR && strcmp(value->var.name, q->names[at]) != 0)
+            if (is_plain_column(value) && strcmp(value->var.name, q->names[at]) != 0)
                 all->items[at].alias = q->names[at];
-            if (value->kind != BX_VAR)
+            if (!is_plain_column(value))
                 spell_out_merged(b, q, at, &all->items[at]);
         }
     }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/merged.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/names.h"
@@ -174,12 +175,19 @@ static struct expr *parsed(struct citext_notes *q, const char *sql)
     return e;
 }
 
-static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type type)
+static struct expr *sized_cast(struct citext_notes *q, struct expr *arg, enum sql_type type,
+                               int32_t typmod)
 {
-    struct expr *e = parsed(q, arena_printf(q->mem, "NULL::%s", type_spelling(type, -1, q->mem)));
+    struct expr *e =
+        parsed(q, arena_printf(q->mem, "NULL::%s", type_spelling(type, typmod, q->mem)));
 
     e->cast.arg = arg;
     return e;
+}
+
+static struct expr *cast(struct citext_notes *q, struct expr *arg, enum sql_type type)
+{
+    return sized_cast(q, arg, type, -1);
 }
 
 /* Unlike cast(), it names the type as it is printed, so it also serves citext_qualify(). */
@@ -641,6 +649,9 @@ static struct expr *join_column(struct citext_notes *q, const struct bx *v)
                                                       : NULL;
     struct expr *a, *b;
 
+    if (merged_lacks_domain(v))
+        return (a = join_column(q, v->stands_for)) != NULL ? sized_cast(q, a, v->type, v->typmod)
+                                                           : NULL;
     if (v->kind == BX_VAR && v->var.table != NULL && v->var.name != NULL)
         return column_of(q, v->var.table, v->var.name);
     if (operand != NULL && operand->pos < 0 && (size_t)-operand->pos <= q->n_aliases)
