@@ -332,10 +332,10 @@ static enum status move_zone(const struct func_env *env, const struct zone *zone
     if (d->type == TYPE_TIMETZ) {
         int32_t zone_s = zone_offset(zone, env->txn_us);
 
-        if (abs(zone_s) >= 100 * 3600) /* three digits would be read back as hours and minutes */
+        if (abs(zone_s) >= 100 * 3600) /* PostgreSQL prints these as if they were hhmm */
             return err_set(err, ST_REJECT, SQLSTATE_INVALID_TIME_ZONE_DISPLACEMENT_VALUE,
                            "time zone displacement out of range");
-        us = d->tz.us + (zone_s - d->tz.zone_s) * US_PER_SECOND;
+        us = d->tz.us + ((int64_t)zone_s - d->tz.zone_s) * US_PER_SECOND;
         us = (us % US_PER_DAY + US_PER_DAY) % US_PER_DAY;
         *out = (struct datum){.type = TYPE_TIMETZ, .tz = {us, zone_s}};
         return ST_OK;

@@ -166,7 +166,7 @@ static size_t put_zone(char *out, size_t room, int32_t zone_s)
     int abs_s = abs(zone_s);
     int n = snprintf(out, room, "%c%02d", zone_s < 0 ? '-' : '+', abs_s / 3600);
 
-    if (abs_s % 3600 != 0)
+    if (abs_s % 3600 != 0 || abs_s >= 100 * 3600) /* three digits alone mean hours and minutes */
         n += snprintf(out + n, room - (size_t)n, ":%02d", abs_s / 60 % 60);
     if (abs_s % 60 != 0)
         n += snprintf(out + n, room - (size_t)n, ":%02d", abs_s % 60);

@@ -1,5 +1,6 @@
 /* date, time and timestamp with and without time zone, as types; calendar and text are in timestamp.h. */
 #include <stdlib.h>
+#include <string.h>
 #include <xxhash.h>
 
 #include "sql/types/env.h"
@@ -269,10 +270,34 @@ const struct type_ops type_time = {
 
 /* Times of day somewhere: ordered by when they are, then by their zone from east to west. */
 
+/* AT TIME ZONE and POSIX rules give offsets that no place has, and that PostgreSQL cannot read
+ * back. Returns whether the text is exactly what a value prints, whatever its offset. */
+static bool read_as_printed(struct bytes text, struct time_tz *out)
+{
+    char s[TIMESTAMP_TEXT_MAX] = "", *sign, *at;
+    int64_t zone_s = 0;
+
+    if (text.len == 0 || text.len >= sizeof s)
+        return false;
+    at = sign = strpbrk(memcpy(s, text.ptr, text.len), "+-");
+    if (sign == NULL || time_from_text(bytes_of(s, (size_t)(sign - s)), false,
+                                       &(struct time_source){0}, out, NULL) != ST_OK)
+        return false;
+    for (int64_t unit_s = 3600; unit_s > 0 && *at != '\0'; unit_s /= 60)
+        zone_s += unit_s * (uint32_t)strtoul(at + 1, &at, 10);
+    if (zone_s > INT32_MAX)
+        return false;
+    out->zone_s = (int32_t)(*sign == '-' ? -zone_s : zone_s);
+    return bytes_eq(text, bytes_of(s, time_text(out->us, &out->zone_s, s)));
+}
+
 static enum status timetz_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     struct time_source src = source_of(in->env);
 
+    if (time_from_text(in->text, true, &src, &out->tz, NULL) == ST_OK ||
+        read_as_printed(in->text, &out->tz))
+        return ST_OK;
     return time_from_text(in->text, true, &src, &out->tz, err);
 }
 
@@ -293,14 +318,13 @@ static void timetz_send(const struct datum *d, struct buf *out)
 static enum status timetz_receive(struct bytes wire, struct arena *mem, struct datum *out,
                                   struct err *err)
 {
-    enum { ZONE_MAX_S = 16 * 3600 };
     int64_t us = (int64_t)get_be(bytes_of(wire.ptr, 8));
     int32_t west_s = (int32_t)get_be(bytes_of(wire.ptr + 8, 4));
 
     (void)mem;
     if (us < 0 || us > US_PER_DAY)
         return err_set(err, ST_REJECT, SQLSTATE_DATETIME_FIELD_OVERFLOW, "time out of range");
-    if (west_s <= -ZONE_MAX_S || west_s >= ZONE_MAX_S)
+    if (west_s == INT32_MIN)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TIME_ZONE_DISPLACEMENT_VALUE,
                        "time zone displacement out of range");
     out->tz = (struct time_tz){us, -west_s};
@@ -333,10 +357,7 @@ static enum status timetz_unpack(struct bytes in, struct arena *mem, struct datu
 {
     if (in.len != 12)
         return err_set(err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a time with zone is damaged");
-    (void)mem; /* AT TIME ZONE can give a larger offset than a client may send */
-    out->tz = (struct time_tz){(int64_t)get_be(bytes_of(in.ptr, 8)),
-                               -(int32_t)get_be(bytes_of(in.ptr + 8, 4))};
-    return ST_OK;
+    return timetz_receive(in, mem, out, err);
 }
 
 /* 12 bytes: the point in UTC, then how far west. */
