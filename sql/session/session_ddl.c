@@ -486,10 +486,7 @@ enum status session_join_batch(struct session *s, struct err *err)
 
 static enum status check_writable(const struct session *s, const struct stmt *stmt, struct err *err)
 {
-    bool read_only = s->no_writes || (s->state == SESSION_IDLE ? session_defaults_to_read_only(s)
-                                                               : s->mode == TXN_READ_ONLY);
-
-    if (!read_only && session_cluster_is_writable(s))
+    if (!session_is_read_only(s))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
                   "cannot execute %s in a read-only transaction", stmt_tag(stmt));

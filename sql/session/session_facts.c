@@ -19,6 +19,7 @@
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/sysviews/pg_loading.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/reg_names.h"
@@ -458,6 +459,8 @@ static const char *setting(void *arg, const char *name)
 
     if (strcasecmp(name, "transaction_isolation") == 0)
         return isolation_name(session_isolation(s));
+    if (strcasecmp(name, "transaction_read_only") == 0)
+        return session_is_read_only(s) ? "on" : "off";
     return settings_get(s->settings, name, NULL);
 }
 

@@ -24,6 +24,8 @@ static inline bool session_cluster_is_writable(const struct session *s)
 
 /* Returns whether default_transaction_read_only holds for a transaction outside a block. */
 bool session_defaults_to_read_only(const struct session *s);
+/* Returns whether the transaction or the cluster keeps the running statement from writing. */
+bool session_is_read_only(const struct session *s);
 /* READ ONLY at any time, the others before the first query only (25001). */
 enum status session_set_modes(struct session *s, const struct txn_modes *m,
                               struct err *err) MRD_CHECKED;

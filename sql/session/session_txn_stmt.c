@@ -112,6 +112,12 @@ bool session_defaults_to_read_only(const struct session *s)
     return settings_read_only(s->settings) && !s->batch.may_write;
 }
 
+bool session_is_read_only(const struct session *s)
+{
+    return s->no_writes || !session_cluster_is_writable(s) ||
+           (s->state == SESSION_IDLE ? session_defaults_to_read_only(s) : s->mode == TXN_READ_ONLY);
+}
+
 enum status session_set_modes(struct session *s, const struct txn_modes *m, struct err *err)
 {
     if (s->txn != NULL)
