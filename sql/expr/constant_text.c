@@ -2,6 +2,7 @@
 
 #include "sql/limits.h"
 #include "sql/types/cast.h"
+#include "sql/types/tsquery.h"
 
 struct naming {
     const struct func_env *env;
@@ -33,6 +34,10 @@ bool constant_text(const struct datum *v, const struct func_env *env, struct are
     struct func_env own;
     struct bytes text;
 
+    if (v->type == TYPE_TSQUERY) {
+        *out = tsquery_tree_text(tsquery_open(v->s, mem), mem);
+        return true;
+    }
     if (env == NULL || env->catalog == NULL) {
         *out = datum_output(v, env, mem);
         return true;

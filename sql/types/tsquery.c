@@ -8,6 +8,7 @@
 #include "sql/types/legacy_crc.h"
 #include "sql/types/text_rules.h"
 #include "sql/types/tsvector.h"
+#include "sql/types/type_catalog.h"
 #include "sql/types/type_ops.h"
 #include "sql/types/utf8.h"
 
@@ -169,7 +170,7 @@ static void print_word(struct buf *out, const struct tsquery *q)
 }
 
 /* In parentheses if it binds less tightly than `least`. */
-static void print_node(struct buf *out, const struct tsquery *q, int least)
+static void print_node(struct buf *out, const struct tsquery *q, int least, bool keeps_tree)
 {
     static const int binding[] = {[TSQUERY_OR] = 1,
                                   [TSQUERY_AND] = 2,
@@ -184,7 +185,7 @@ static void print_node(struct buf *out, const struct tsquery *q, int least)
     }
     buf_put(out, "( ", own < least ? 2 : 0);
     if (q->left != NULL)
-        print_node(out, q->left, own);
+        print_node(out, q->left, own, keeps_tree);
     if (q->kind == TSQUERY_NOT)
         buf_put_u8(out, '!');
     else if (q->kind != TSQUERY_PHRASE)
@@ -193,17 +194,28 @@ static void print_node(struct buf *out, const struct tsquery *q, int least)
         buf_put(out, " <-> ", 5);
     else
         buf_printf(out, " <%d> ", (int)q->distance);
-    print_node(out, q->right, own + (q->kind == TSQUERY_PHRASE));
+    print_node(out, q->right, own + (q->kind == TSQUERY_PHRASE || (keeps_tree && q->left != NULL)),
+               keeps_tree);
     buf_put(out, " )", own < least ? 2 : 0);
 }
 
-struct bytes tsquery_text(const struct tsquery *q, struct arena *mem)
+static struct bytes print_query(const struct tsquery *q, bool keeps_tree, struct arena *mem)
 {
     struct buf out = {0};
 
     if (q != NULL)
-        print_node(&out, q, 0);
+        print_node(&out, q, 0, keeps_tree);
     return buf_finish_bytes(&out, mem);
+}
+
+struct bytes tsquery_text(const struct tsquery *q, struct arena *mem)
+{
+    return print_query(q, false, mem);
+}
+
+struct bytes tsquery_tree_text(const struct tsquery *q, struct arena *mem)
+{
+    return print_query(q, true, mem);
 }
 
 static enum status tsquery_in(const struct type_input *in, struct datum *out, struct err *err)
@@ -216,8 +228,7 @@ static enum status tsquery_in(const struct type_input *in, struct datum *out, st
 static struct bytes tsquery_out(const struct datum *d, const struct func_env *env,
                                 struct arena *mem)
 {
-    (void)env;
-    return tsquery_text(tsquery_open(d->s, mem), mem);
+    return print_query(tsquery_open(d->s, mem), type_output_is_dump(env), mem);
 }
 
 /* PostgreSQL's binary form */

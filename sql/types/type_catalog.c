@@ -1,14 +1,31 @@
 /* Types that the system catalogs are made of: oid and its aliases (regclass and its like), name, "char", int2vector, oidvector. */
+#include "sql/types/type_catalog.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory_guard.h"
+#include "base/text.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
+
+bool type_output_is_dump(const struct func_env *env)
+{
+    const struct func_catalog *session = env != NULL ? env->catalog : NULL;
+    bool is_dump;
+
+    if (session == NULL || session->setting == NULL)
+        return false;
+    memory_guard_pause();
+    is_dump = same_text(session->setting(session->arg, "application_name"), "pg_dump") &&
+              same_text(session->setting(session->arg, "transaction_read_only"), "on");
+    memory_guard_resume();
+    return is_dump;
+}
 
 /* oid */
 
