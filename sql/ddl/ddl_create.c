@@ -102,10 +102,9 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
     enum status st = ST_OK;
 
     TRY(ddl_check_options("UNIQUE", def->options, err));
-    if (n + def->include.n > CATALOG_KEY_PARTS_MAX || b->t->n_indexes == CATALOG_INDEXES_MAX)
+    if (n + def->include.n > CATALOG_KEY_PARTS_MAX)
         return reject_at(err, def->pos, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                         "a table may have at most %d indexes of at most %d columns",
-                         CATALOG_INDEXES_MAX, CATALOG_KEY_PARTS_MAX);
+                         "an index may have at most %d columns", CATALOG_KEY_PARTS_MAX);
     if (b->t->version == 0) /* a new table */
         TRY(check_one_key(b, def->primary, def->pos, err));
     TRY(check_key_columns(b, def, parts, err));
@@ -129,6 +128,8 @@ enum status ddl_add_key(struct building *b, const struct key_def *def, struct er
      * one, nor by sort keys (L2). */
     ix.primary = def->primary && !late && !index_has_sort_keys(&ix);
     ix.declared_primary = def->primary && !ix.primary;
+    if (!ix.primary)
+        TRY(ddl_check_room(b->t, err));
     b->has_pk |= ix.primary;
     b->indexes[ix.primary ? 0 : b->t->n_indexes++] = ix;
     for (size_t i = 0; def->primary && i < n; i++)

@@ -173,9 +173,8 @@ enum status ddl_copy_index(struct building *b, const struct table *from, const s
     if ((primary || ix->declared_primary) && (b->has_pk || table_primary_key(b->t) != NULL))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_TABLE_DEFINITION,
                        "multiple primary keys for table \"%s\" are not allowed", b->t->name);
-    if (b->t->n_indexes == CATALOG_INDEXES_MAX)
-        return err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                       "a table may have at most %d indexes", CATALOG_INDEXES_MAX);
+    if (!primary && ddl_check_room(b->t, err) != ST_OK)
+        return ST_REJECT;
     for (size_t i = 0; i < ix->n_parts; i++)
         parts[i] = (struct index_part){place_of(b, from, ix->parts[i].column), ix->parts[i].dir};
     for (size_t i = 0; i < ix->n_included; i++)
