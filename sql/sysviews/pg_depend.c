@@ -171,18 +171,22 @@ static void put_references(const struct virtual_source *from, struct virtual_row
 {
     const struct catalog *c = from->catalog;
     const struct refs all = refs_of(c, o);
+    const bool is_dump = dump_is_reading(from->env);
     const bool has_string_body = pg_breaks_recursion_at(c, from->env, o);
 
     for (size_t i = 0; i < all.n; i++) {
         const struct ref *r = &all.items[i];
+        const struct object *target = ref_target(c, o, r);
         struct pg_place part = part_address(c, o, r), on = target_address(c, o, r);
 
         if (part.class == 0 || on.class == 0 ||
-            (has_string_body && r->part == PART_QUERY && pg_may_recur(ref_target(c, o, r))))
+            (has_string_body && r->part == PART_QUERY && pg_may_recur(target)))
             continue;
-        /* By way of the row type, a default that names its own table's index is set afterwards. */
-        if (pg_needs_index_early(c, from->env, o, r))
-            on = type_address(object_type(ref_target(c, o, r)));
+        /* By way of the row type, a default that names its own table's index is set afterwards.
+         * Of a composite type, pg_dump orders only the type, and not its relation. */
+        if (pg_needs_index_early(c, from->env, o, r) ||
+            (is_dump && r->form == REF_OID && target != NULL && target->composite != NULL))
+            on = type_address(object_type(target));
         if (r->strength == REF_OWNER) {
             put_owner(out, o, r, part, on);
         } else if (on.position != 0 || !is_redundant(c, o, all, r, on)) {

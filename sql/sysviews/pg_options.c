@@ -4,6 +4,7 @@
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/expiry_wait.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/protection.h"
 #include "sql/catalog/publication.h"
@@ -69,12 +70,13 @@ bool pg_needs_index_early(const struct catalog *c, const struct func_env *env,
     bool is_key = r->column == VIEW_NEEDS_KEY;
     const struct object *target;
 
-    if (!(is_key || r->part == PART_DEFAULT || r->part == PART_GENERATED) ||
-        !dump_is_reading(env) || !dump_includes_placement(env))
+    if ((!is_key && ref_index(c, from, r) == NULL) || !dump_is_reading(env) ||
+        !dump_includes_placement(env))
         return false;
     target = ref_target(c, from, r);
-    return target != NULL && target->table != NULL && target->table->partitioning == NULL &&
-           (is_key ? pg_dump_cannot_postpone(c, from) : ref_index(c, from, r) != NULL);
+    return target != NULL && target->table != NULL &&
+           ((!is_key && (r->part == PART_DEFAULT || r->part == PART_GENERATED)) ||
+            (r->part != PART_INDEX && pg_dump_cannot_postpone(c, from)));
 }
 
 static bool is_needed_early(const struct catalog *c, const struct func_env *env,
@@ -100,7 +102,8 @@ static bool has_placed_parts(const struct catalog *c, const struct table *t)
 }
 
 /* An index that is needed early takes along those that cause no cycle: a later primary key would
- * rebuild it, and rows may name the others. */
+ * rebuild it, and rows may name the others. A partition must have its own when it is attached, or it
+ * would get copies with other names. */
 bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
                       const struct index *ix)
 {
@@ -108,10 +111,12 @@ bool pg_creates_index(const struct catalog *c, const struct func_env *env, const
         return dump_includes_placement(env);
     if (!dump_is_reading(env) || !dump_includes_placement(env))
         return false;
-    for (size_t i = 0; i < t->n_indexes; i++) {
-        if (is_needed_early(c, env, t, &t->indexes[i]))
-            return !pg_index_leads_back(c, t, (size_t)(ix - t->indexes)) ||
-                   is_needed_early(c, env, t, ix);
+    for (const struct table *up = t; up != NULL; up = partition_parent(c, up)) {
+        for (size_t i = 0; i < up->n_indexes; i++) {
+            if (is_needed_early(c, env, up, &up->indexes[i]))
+                return !pg_index_leads_back(c, t, (size_t)(ix - t->indexes)) ||
+                       is_needed_early(c, env, t, ix);
+        }
     }
     return ix->primary && pg_creates_key(c, env, t);
 }
@@ -239,8 +244,12 @@ static void add_table(struct options *o, const struct object *table)
                 add(o, w->option, record);
         }
     }
-    if (!catalog_is_temp(t->id) && t->partitioning == NULL)
+    if (catalog_is_temp(t->id))
+        return;
+    if (t->partitioning == NULL)
         add_placement(o, table);
+    else if (pg_creates_index(o->from.catalog, o->from.env, t, &t->indexes[0]))
+        add_setup(o, table);
 }
 
 static void add_view(struct options *o, const struct view_def *v)
