@@ -358,6 +358,15 @@ proc cluster::stop {i} {
     return [reap $i]
 }
 
+# Restarts the only node with other flags, and waits until it takes writes.
+proc cluster::restart_with {flags} {
+    variable s
+    stop 1
+    set s(flags) $flags
+    start 1
+    wait_writable
+}
+
 proc cluster::destroy {args} {
     variable s
     array set o {-keep 0}
