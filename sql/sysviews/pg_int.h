@@ -110,7 +110,7 @@ void pg_put_options(struct datum *cell, const struct virtual_source *from, const
 void pg_put_index_options(struct datum *cell, const struct virtual_source *from,
                           const struct index *ix, bool is_created_with_table, struct arena *mem);
 /* Returns whether a dump creates `ix`, one of t->indexes, with the table. If that holds for any
- * index, it holds for the first. */
+ * index of a table that is not partitioned, it holds for the first. */
 bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
                       const struct index *ix);
 /* Returns whether a dump needs the index that `r` names, or the key that it groups by, before it

@@ -102,8 +102,8 @@ static bool has_placed_parts(const struct catalog *c, const struct table *t)
 }
 
 /* An index that is needed early takes along those that cause no cycle: a later primary key would
- * rebuild it, and rows may name the others. A partition must have its own when it is attached, or it
- * would get copies with other names. */
+ * rebuild it, and rows may name the others. A partition must have its own when it is attached, or
+ * it would get copies with other names. So an index that some partitions lack stays last. */
 bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
                       const struct index *ix)
 {
@@ -114,7 +114,8 @@ bool pg_creates_index(const struct catalog *c, const struct func_env *env, const
     for (const struct table *up = t; up != NULL; up = partition_parent(c, up)) {
         for (size_t i = 0; i < up->n_indexes; i++) {
             if (is_needed_early(c, env, up, &up->indexes[i]))
-                return !pg_index_leads_back(c, t, (size_t)(ix - t->indexes)) ||
+                return (partition_index_is_valid(c, t, ix) &&
+                        !pg_index_leads_back(c, t, (size_t)(ix - t->indexes))) ||
                        is_needed_early(c, env, t, ix);
         }
     }
@@ -248,7 +249,7 @@ static void add_table(struct options *o, const struct object *table)
         return;
     if (t->partitioning == NULL)
         add_placement(o, table);
-    else if (pg_creates_index(o->from.catalog, o->from.env, t, &t->indexes[0]))
+    else
         add_setup(o, table);
 }
 
