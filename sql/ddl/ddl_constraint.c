@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/parse/ast_walk.h"
@@ -103,8 +104,26 @@ static bool calls_query(const struct bx *e)
     return false;
 }
 
-/* Validation cannot call a function that runs queries. If it reads the table, pg_dump adds the
- * check after the rows; the restore then keeps it as NOT VALID instead of losing it. */
+static enum status tree_has_rows(struct change *c, const struct table *t, bool *out,
+                                 struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (t->partitioning == NULL)
+        return place_has_rows(c->txn, t, TXN_LOCK_SHARED, out, err);
+    *out = false;
+    for (size_t i = 0; st == ST_OK && !*out && i < t->partitioning->n; i++) {
+        const struct table *member =
+            catalog_table_by_id(c->catalog, t->partitioning->items[i].table);
+
+        if (member != NULL)
+            st = tree_has_rows(c, ddl_latest(c, member), out, err);
+    }
+    return st;
+}
+
+/* Old rows may no longer pass a function that runs queries, and one that needs a search path fails
+ * in a dump. The restore keeps such a check as NOT VALID instead of losing it. */
 static enum status skip_validation_in_restore(struct change *c, const struct table *t,
                                               const struct bx *check, struct constraint *k,
                                               struct err *err)
@@ -114,7 +133,7 @@ static enum status skip_validation_in_restore(struct change *c, const struct tab
 
     if (k->not_valid || old == NULL || ddl_checks_bodies(c) || !calls_query(check))
         return ST_OK;
-    TRY(place_has_rows(c->txn, ddl_latest(c, old), TXN_LOCK_SHARED, &k->not_valid, err));
+    TRY(tree_has_rows(c, ddl_latest(c, old), &k->not_valid, err));
     if (k->not_valid)
         ddl_notice(
             c->env, SQLSTATE_WARNING, "WARNING",

@@ -39,7 +39,7 @@ static struct bytes not_null(const char *text)
 static struct bytes with_validity(const struct pg_text_source *source, const struct object *o,
                                   size_t at, const char *text)
 {
-    return bytes_str(pg_dump_cannot_check(source->catalog, source->env, o, at)
+    return bytes_str(pg_dump_check_time(source->catalog, source->env, o, at) == CHECK_NEVER
                          ? arena_printf(source->mem, "%s NOT VALID", text)
                          : text);
 }

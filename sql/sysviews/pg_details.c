@@ -165,8 +165,8 @@ static void put_check(const struct virtual_source *from, struct virtual_rows *ou
 
     row[pg_constraint_convalidated].b =
         !k->not_valid &&
-        !pg_dump_cannot_check(from->catalog, from->env, catalog_object_by_id(from->catalog, t->id),
-                              (size_t)(k - t->constraints));
+        pg_dump_check_time(from->catalog, from->env, catalog_object_by_id(from->catalog, t->id),
+                           (size_t)(k - t->constraints)) == CHECK_AS_USUAL;
     if (k->parent_id != 0)
         put_inherited(row, 0);
     if (sql_parse_kept_expr(k->check_sql, out->mem, &e, NULL) == ST_OK &&
@@ -190,8 +190,9 @@ static void put_domain_checks(const struct virtual_source *from, struct virtual_
         row[pg_constraint_conname].s = bytes_str(o->domain->checks[i].name);
         row[pg_constraint_connamespace].i = pg_oid(o->schema);
         row[pg_constraint_contype].s = bytes_str("c");
-        row[pg_constraint_convalidated].b = !o->domain->checks[i].not_valid &&
-                                            !pg_dump_cannot_check(from->catalog, from->env, o, i);
+        row[pg_constraint_convalidated].b =
+            !o->domain->checks[i].not_valid &&
+            pg_dump_check_time(from->catalog, from->env, o, i) == CHECK_AS_USUAL;
         row[pg_constraint_contypid].i = type_oid(type_user(TYPE_ENUM, o->id));
         row[pg_constraint_conislocal].b = true;
         pg_put_text(&row[pg_constraint_conbin], pg_domain_check_text(&source, o->domain, i));

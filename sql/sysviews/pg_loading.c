@@ -1,11 +1,13 @@
 #include "sql/sysviews/pg_loading.h"
 
+#include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/uses.h"
+#include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
 
 /* Checks */
@@ -34,25 +36,130 @@ static bool is_valid_check(const struct object *o, size_t at)
            !o->table->constraints[at].not_valid;
 }
 
-bool pg_dump_cannot_check(const struct catalog *c, const struct func_env *env,
-                          const struct object *o, size_t at)
+static bool exceeds_limits(const struct bind_options *opts, const struct object *o, size_t at)
+{
+    struct err why;
+
+    /* Memory that only other sessions have taken says nothing about the check. */
+    return bind_stored_check(opts, o, at, &why) != ST_OK &&
+           (opts->mem->used > opts->mem->budget ||
+            strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0);
+}
+
+/* Adds the functions that are called. Returns whether a query reads a relation. */
+static bool follow_refs(const struct catalog *c, const struct object *from, struct refs all,
+                        struct uses *io_functions)
+{
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        const struct object *o = ref_target(c, from, r);
+
+        if (o != NULL && r->form == REF_CALL)
+            uses_add(io_functions, o->id);
+        if (o != NULL && r->part == PART_QUERY && r->form == REF_OBJECT &&
+            (o->table != NULL || o->view != NULL))
+            return true;
+    }
+    return false;
+}
+
+static bool sets_path(const struct function_def *f)
+{
+    for (size_t i = 0; i < f->n_settings; i++) {
+        if (strcmp(f->settings[i].name, "search_path") == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The same for a body in quotes, by its words. An interpreted one cannot be bound, so it also
+ * counts if it calls a function that only the caller's search path finds. */
+static bool follow_words(const struct bind_options *opts, const struct function_def *f,
+                         struct uses *io_functions)
+{
+    const struct catalog *c = opts->catalog;
+    const bool needs_schemas = function_is_interpreted(f) && !sets_path(f);
+    const char *name = "", *before = ""; /* the last word, and what precedes it or its schema */
+    bool is_qualified = false;
+    struct lexer lx;
+    struct token t = {.kind = LEX_SEMICOLON};
+
+    lex_init(&lx, bytes_str(f->body.sql), opts->mem);
+    lx.ranges = true;
+    while (t.kind != 0 && lex_next(&lx, &t, NULL) == ST_OK) {
+        const char next = f->body.sql[t.begin];
+        const bool is_read =
+            same_text(before, "from") || same_text(before, "join") || same_text(before, "table");
+
+        if (next == '.' && lex_next(&lx, &t, NULL) == ST_OK) {
+            name = t.str;
+            is_qualified = true;
+            continue;
+        }
+        for (size_t i = 0; (is_read || next == '(') && i < c->n_objects; i++) {
+            const struct object *o = &c->objects[i];
+
+            if (is_read && (o->table != NULL || o->view != NULL) && strcmp(o->name, name) == 0)
+                return true;
+            if (next != '(' || o->function == NULL || strcmp(o->name, name) != 0)
+                continue;
+            if (needs_schemas && !is_qualified)
+                return true;
+            uses_add(io_functions, o->id);
+        }
+        before = name;
+        name = t.str;
+        is_qualified = false;
+    }
+    return false;
+}
+
+static bool misses_name(const struct bind_options *opts, const struct object *o)
+{
+    struct err why;
+
+    return !function_is_interpreted(o->function) && routine_check(opts, o, &why) != ST_OK &&
+           (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
+            strcmp(why.sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0);
+}
+
+/* A dump loads rows with an empty search path, and in the order of their tables' names. */
+static bool needs_path_or_rows(const struct bind_options *opts, const struct object *o, size_t at)
+{
+    const struct catalog *c = opts->catalog;
+    struct uses functions = {.lists = true};
+    bool needs = follow_refs(c, o, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at), &functions);
+
+    for (size_t i = 0; !needs && i < functions.n; i++) {
+        const struct object *f = catalog_object_by_id(c, (uint32_t)functions.rows[i]);
+
+        arena_reset(opts->mem);
+        needs = follow_refs(c, f, refs_of(c, f), &functions) ||
+                (f->function->form == BODY_STRING && f->function->aggregate == NULL &&
+                 (follow_words(opts, f->function, &functions) || misses_name(opts, f)));
+    }
+    uses_fini(&functions);
+    return needs;
+}
+
+enum pg_check_time pg_dump_check_time(const struct catalog *c, const struct func_env *env,
+                                      const struct object *o, size_t at)
 {
     struct func_env own = *env;
     struct arena mem;
     const struct bind_options opts = {.catalog = c, .env = &own, .mem = &mem};
-    struct err why;
-    bool exceeds;
+    enum pg_check_time time = CHECK_AS_USUAL;
 
     if (!dump_is_reading(env) || !is_valid_check(o, at) ||
         !refs_run_code(c, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at)))
-        return false;
+        return CHECK_AS_USUAL;
     own.defers_calls = true;
     arena_init(&mem, memory_statement_limit());
-    /* Memory that only other sessions have taken says nothing about the check. */
-    exceeds = bind_stored_check(&opts, o, at, &why) != ST_OK &&
-              (mem.used > mem.budget || strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0);
+    if (exceeds_limits(&opts, o, at))
+        time = CHECK_NEVER;
+    else if (needs_path_or_rows(&opts, o, at)) /* A domain in an array cannot be validated. */
+        time = o->table != NULL ? CHECK_AFTER_ROWS : CHECK_NEVER;
     arena_fini(&mem);
-    return exceeds;
+    return time;
 }
 
 /* Indexes */

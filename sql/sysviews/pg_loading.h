@@ -10,11 +10,18 @@
 #include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
 
-/* Returns whether the session is a dump, and constraint `at` of the table or domain is a valid
- * check that exceeds the limits of a statement, as after the views that it reads were replaced. No
- * row could pass it, so the dump sees it as NOT VALID, and adds it after the rows. */
-bool pg_dump_cannot_check(const struct catalog *c, const struct func_env *env,
-                          const struct object *o, size_t at);
+/* When a load tests rows against a valid check. The last two are shown as not validated, so that
+ * pg_dump adds them after the rows. */
+enum pg_check_time {
+    CHECK_AS_USUAL,
+    CHECK_AFTER_ROWS, /* its functions read tables, or need a search path */
+    /* It is dumped as NOT VALID. It is such a check of a domain, or exceeds the limits of a
+     * statement, as after the views that it reads were replaced. */
+    CHECK_NEVER
+};
+/* For constraint `at` of the table or domain. CHECK_AS_USUAL unless the session is a dump. */
+enum pg_check_time pg_dump_check_time(const struct catalog *c, const struct func_env *env,
+                                      const struct object *o, size_t at);
 
 /* Returns whether the session is a dump, and index `at` runs statements that may change a sequence.
  * A writer can run those and an index build cannot, so the index must precede the rows. It goes by
