@@ -25,11 +25,10 @@ EXPECTED_WARNINGS = re.compile("keeps its old OIDs|NOT VALID")
 
 # Cases that cannot be restored whole, by their own doing. Their definitions must still not differ.
 UNRESTORABLE = {
-    "call_order.sql": "its check calls a function that needs the search path",
     "check_large_session.sql": "its check depends on the session",
     "domain_of_expression.sql": "an outer join stores NULL in a NOT NULL domain",
     "foreign_keys_disabled.sql": "it stores rows while foreign keys are off",
-    "function_writes.sql": "its check calls a function that needs the search path",
+    "function_writes.sql": "its check is loaded as NOT VALID",
     "migration_statements.sql": "it stores rows while foreign keys are off",
     "new_field_captures.sql": "its materialized view calls a function that needs the search path",
     "partitions_owners.sql": "it leaves an index invalid",
@@ -38,7 +37,7 @@ UNRESTORABLE = {
     "regclass_own_table.sql": "a generated column holds its table's OID as a plain number",
     "row_security.sql": "its materialized view needs row security, which a dump turns off",
     "text_round_trip.sql": "its check calls currval()",
-    "volatile_sees_writes.sql": "its check calls a function that needs the search path",
+    "volatile_sees_writes.sql": "its check is loaded as NOT VALID",
 }
 
 
