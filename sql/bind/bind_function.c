@@ -517,6 +517,7 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
 {
     bool of_table = clause_is_stored(k->clause) || k->clause == CLAUSE_CHECK ||
                     k->clause == CLAUSE_DEFAULT || k->clause == CLAUSE_TRIGGER || b->in_policy;
+    bool of_body = b->opts->params != NULL && b->opts->params->function != NULL;
     struct bind_type_use *use;
 
     if (b->opts->uses != NULL && catalog_is_temp(o->id)) {
@@ -530,7 +531,7 @@ static enum status note_call(struct binder *b, const struct block *k, const stru
     }
     if (!is_by_id(&e->func) && check_stored_name(b, e->func.schema, o, err) != ST_OK)
         return ST_REJECT;
-    return bind_check_usage(b, o, of_table && is_by_id(&e->func), err);
+    return bind_check_usage(b, o, (of_table || of_body) && is_by_id(&e->func), err);
 }
 
 /* A text that is shown has the arguments as given, and a variadic parameter's as one array. */
