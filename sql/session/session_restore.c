@@ -485,13 +485,26 @@ static enum status place_database(struct session *s, const struct stmt *stmt, st
     return blame_option(st, OPTION_PLACEMENT, err);
 }
 
+static bool has_placing_option(const struct table_options *all)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        const char *name = all->items[i].name.name;
+
+        if (strcmp(name, OPTION_PLACEMENT) == 0 || strcmp(name, OPTION_INHERITED_PLACEMENT) == 0 ||
+            strcmp(name, OPTION_PLACEMENT_SETUP) == 0 ||
+            strcmp(name, OPTION_INTERLEAVE_IN_PARENT) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool session_is_restore_ddl(const struct stmt *stmt)
 {
     if (stmt->kind == STMT_CREATE_TABLE)
-        return stmt->create_table->options.n > 0;
+        return has_placing_option(&stmt->create_table->options);
     if (stmt->kind == STMT_CREATE_TABLE_AS) /* a dump's has no rows, and so no count to report */
         return stmt->create_as->kind == CREATE_AS_MATVIEW && stmt->create_as->no_data &&
-               stmt->create_as->options.n > 0;
+               has_placing_option(&stmt->create_as->options);
     if (stmt->kind == STMT_CREATE_INDEX)
         return stmt->create_index->name != NULL && stmt->create_index->options.created_with_table;
     if (stmt->kind == STMT_ALTER_TABLE) {
