@@ -21,6 +21,7 @@
 #include "sql/session/routine_frame.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
+#include "sql/session/session_mode.h"
 #include "sql/sysviews/pg_loading.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/reg_names.h"
@@ -40,7 +41,7 @@ static struct bytes not_null(const char *text)
 static struct bytes with_validity(const struct pg_text_source *source, const struct object *o,
                                   size_t at, const char *text)
 {
-    return bytes_str(pg_dump_cannot_check(source->catalog, source->env, o, at)
+    return bytes_str(pg_dump_check_time(source->catalog, source->env, o, at) == CHECK_NEVER
                          ? arena_printf(source->mem, "%s NOT VALID", text)
                          : text);
 }
@@ -482,6 +483,8 @@ static const char *setting(void *arg, const char *name)
 
     if (strcasecmp(name, "transaction_isolation") == 0)
         return isolation_name(session_isolation(s));
+    if (strcasecmp(name, "transaction_read_only") == 0)
+        return session_is_read_only(s) ? "on" : "off";
     return settings_get(s->settings, name, NULL);
 }
 
