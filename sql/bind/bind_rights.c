@@ -248,12 +248,17 @@ static struct past_changes changes_below_calls(const struct binder *b)
 /* Of any relation, as those above it show what it shows. */
 static bool past_showed_more(const struct binder *b)
 {
+    const struct bind_shared *shared = b->shared != NULL ? b->shared : b->opts->shared;
     struct past_changes below;
 
     for (const struct bind_access *a = b->accesses; a != NULL; a = a->next) {
         const struct object *now = today(a->whose, a->object);
 
         if (now != a->object && (now == NULL || showed_more(a, now)))
+            return true;
+        /* A function may be given a whole row, and pick a field by its name. */
+        if (now != a->object && now->table != NULL && shared != NULL && shared->routines != NULL &&
+            table_has_reused_name(a->object->table, now->table))
             return true;
     }
     below = changes_below_calls(b);

@@ -140,3 +140,13 @@ bool routine_may_query(const struct catalog *c, const struct object *o, struct a
 {
     return has_word(o->function->body.sql, is_query_word, mem) || routine_may_write(c, o, mem);
 }
+
+static bool is_execute(const char *word)
+{
+    return strcmp(word, "execute") == 0;
+}
+
+bool routine_hides_names(const struct function_def *f, struct arena *mem)
+{
+    return has_word(f->body.sql, is_execute, mem) || strcasestr(f->body.sql, "u&\"") != NULL;
+}

@@ -1,8 +1,7 @@
 /*
  * The search follows the references of each object that it visits, and collects the words of the
  * bodies that are strings. Then it visits the objects that those words may name, until it finds no
- * more. Words in literals count too, for dynamic SQL. Since EXECUTE can also put a name together, a
- * body with that word reaches everything.
+ * more. Words in literals count too. A body that hides names, as EXECUTE can, reaches everything.
  */
 #include "sql/bind/past_reach.h"
 
@@ -11,6 +10,7 @@
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/roles.h"
 
@@ -18,6 +18,8 @@ struct search {
     const struct catalog *then, *now;
     struct uses words; /* their hashes */
     bool has_bodies;   /* it has read a body that is a string */
+    bool reaches_all;
+    struct arena *mem;
     bool *seen;        /* by position in `then` */
     uint32_t *pending; /* positions too */
     size_t n_pending;
@@ -64,13 +66,19 @@ static bool is_spelled(const struct search *s, const char *name)
     return true;
 }
 
+static bool is_searched(const struct object *o)
+{
+    return (o->function != NULL || o->view != NULL || o->table != NULL || o->domain != NULL ||
+            o->composite != NULL) &&
+           !catalog_is_temp(o->id);
+}
+
 /* A role's own schema is on the path of whatever runs as that role. */
 static bool may_be_named(const struct search *s, const struct catalog *c, const struct object *o)
 {
     const char *schema;
 
-    if ((o->function == NULL && o->view == NULL && o->table == NULL) || catalog_is_temp(o->id) ||
-        !is_spelled(s, o->name))
+    if (!is_searched(o) || !is_spelled(s, o->name))
         return false;
     schema = catalog_schema_name(c, o->schema);
     return is_spelled(s, schema) || roles_find(c, NULL, schema) != NULL;
@@ -111,9 +119,27 @@ bool view_showed_more(const struct view_def *then, const struct view_def *now)
     return strcmp(then->sql, now->sql) != 0 || (now->barrier && !then->barrier);
 }
 
-static bool same_name(const struct object *a, const struct object *b)
+static bool same_code(const struct object *then, const struct object *now)
 {
-    return a != NULL && b != NULL && a->schema == b->schema && same_text(a->name, b->name);
+    if (then->function != NULL)
+        return same_function(then->function, now->function);
+    if (then->view == NULL) /* a type shows nothing, but the functions of its checks may */
+        return true;
+    for (size_t i = 0; i < then->view->n_columns && i < now->view->n_columns; i++) {
+        if (!same_text(then->view->columns[i].name, now->view->columns[i].name))
+            return false;
+    }
+    return !view_showed_more(then->view, now->view);
+}
+
+static bool keeps_name(const struct search *s, uint32_t id)
+{
+    const struct object *a = catalog_object_by_id(s->then, id),
+                        *b = catalog_object_by_id(s->now, id);
+
+    return a != NULL && b != NULL && same_text(a->name, b->name) &&
+           same_text(catalog_schema_name(s->then, a->schema),
+                     catalog_schema_name(s->now, b->schema));
 }
 
 /* Searching */
@@ -122,7 +148,7 @@ static void reach_object(struct search *s, const struct object *o, bool by_name)
 {
     uint32_t at = (uint32_t)(o - s->then->objects);
 
-    if (by_name && !same_name(o, catalog_object_by_id(s->now, o->id)))
+    if (by_name && !keeps_name(s, o->id))
         *(o->table != NULL ? &s->found.rows : &s->found.code) = true;
     if (!s->seen[at])
         s->pending[s->n_pending++] = at;
@@ -134,6 +160,7 @@ static void read_body(struct search *s, const struct object *o)
     const struct function_def *f = o->function;
 
     s->has_bodies = true;
+    s->reaches_all |= routine_hides_names(f, s->mem);
     add_words(s, f->body.sql);
     add_words(s, catalog_schema_name(s->then, o->schema));
     for (size_t i = 0; i < f->n_settings; i++)
@@ -147,33 +174,29 @@ static void visit(struct search *s, const struct object *o)
 
     if (o->table != NULL) {
         s->found.rows |= table_has_lost_rows(s->then, o->table, s->now) ||
-                         table_showed_more(o->table, now->table);
+                         table_showed_more(o->table, now->table) ||
+                         table_has_reused_name(o->table, now->table);
         return;
     }
-    s->found.code |= now == NULL || (o->view != NULL ? view_showed_more(o->view, now->view)
-                                                     : !same_function(o->function, now->function));
+    s->found.code |= now == NULL || !same_code(o, now);
     if (o->function != NULL && o->function->aggregate == NULL && o->function->form == BODY_STRING)
         read_body(s, o);
     refs = refs_of(s->then, o);
     for (const struct ref *r = refs.items; r < refs.items + refs.n; r++) {
-        const struct object *to =
-            r->form == REF_OBJECT || r->form == REF_CALL ? ref_target(s->then, o, r) : NULL;
+        const struct object *to = ref_target(s->then, o, r);
 
-        if (to != NULL && (to->function != NULL || to->view != NULL || to->table != NULL))
+        if (to != NULL && is_searched(to))
             reach_object(s, to, false);
     }
 }
 
 static void reach_named(struct search *s)
 {
-    const bool is_dynamic = is_spelled(s, "execute");
-
     for (const struct object *o = s->then->objects; o < s->then->objects + s->then->n_objects;
          o++) {
         if (may_be_named(s, s->then, o))
             reach_object(s, o, true);
-        else if (is_dynamic && (o->function != NULL || o->view != NULL || o->table != NULL) &&
-                 !catalog_is_temp(o->id))
+        else if (s->reaches_all && is_searched(o))
             reach_object(s, o, false);
     }
 }
@@ -182,14 +205,14 @@ static void reach_named(struct search *s)
 static void find_new_names(struct search *s)
 {
     for (const struct object *o = s->now->objects; o < s->now->objects + s->now->n_objects; o++) {
-        if (may_be_named(s, s->now, o) && !same_name(o, catalog_object_by_id(s->then, o->id)))
+        if (may_be_named(s, s->now, o) && !keeps_name(s, o->id))
             *(o->table != NULL ? &s->found.rows : &s->found.code) = true;
     }
 }
 
 struct past_changes past_reach_changes(const struct past_reach *reach, struct arena *mem)
 {
-    struct search s = {.then = reach->then, .now = reach->now, .words.lists = true};
+    struct search s = {.then = reach->then, .now = reach->now, .words.lists = true, .mem = mem};
     struct arena_mark mark = arena_mark(mem);
 
     s.seen = arena_zalloc(mem, s.then->n_objects * sizeof *s.seen);

@@ -50,6 +50,9 @@ const char *routine_query_text(const struct catalog *c, const struct func_env *s
 /* Returns false if a call surely only reads. It goes by the words of the body. */
 bool routine_may_write(const struct catalog *c, const struct object *o, struct arena *mem);
 
+/* Returns whether the body has EXECUTE, or a name whose letters are written as escapes. */
+bool routine_hides_names(const struct function_def *f, struct arena *mem);
+
 /* Returns the session's check_function_bodies. Dumps and restores turn it off. */
 bool routine_bodies_are_checked(const struct func_env *env);
 

@@ -34,3 +34,15 @@ bool table_showed_more(const struct table *then, const struct table *now)
     }
     return then->indexes[0].id != now->indexes[0].id;
 }
+
+bool table_has_reused_name(const struct table *then, const struct table *now)
+{
+    for (size_t i = 0; then->version != now->version && i < then->n_columns; i++) {
+        const struct column *c = &then->columns[i];
+        int at = c->hidden ? -1 : table_column(now, c->name);
+
+        if (at >= 0 && now->columns[at].id != c->id)
+            return true;
+    }
+    return false;
+}

@@ -14,5 +14,7 @@ bool table_has_lost_rows(const struct catalog *then, const struct table *was,
                          const struct catalog *now);
 /* Has the table lost a column, or was it truncated or rewritten? */
 bool table_showed_more(const struct table *then, const struct table *now);
+/* Has the name of one of its columns passed to another? */
+bool table_has_reused_name(const struct table *then, const struct table *now);
 
 #endif

@@ -184,12 +184,8 @@ static bool hides_past_values(const struct session *s, const struct object *now,
 
     if (s->as_of == 0 || then == NULL || now->table == NULL)
         return false;
-    for (const struct column *c = then->columns; c < then->columns + then->n_columns; c++) {
-        int at = c->hidden ? -1 : table_column(now->table, c->name);
-
-        if (at >= 0 && now->table->columns[at].id != c->id)
-            return true;
-    }
+    if (table_has_reused_name(then, now->table))
+        return true;
     return (table_has_lost_rows(s->catalog, then, s->who.by) ||
             table_showed_more(then, now->table)) &&
            !(rights_owns(s->who.by, role, now) &&
