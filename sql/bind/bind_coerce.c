@@ -17,6 +17,7 @@
 #include "sql/reject.h"
 #include "sql/types/array.h"
 #include "sql/types/text_size.h"
+#include "sql/types/type_catalog.h"
 #include "sql/types/type_name.h"
 
 enum { STORED_NAMES_BYTES_MAX = 32 * 1024 * 1024 }; /* as text_size_bound() counts them */
@@ -96,8 +97,8 @@ static struct datum kept_name(const struct binder *b, const struct datum *v)
         return (struct datum){.type = TYPE_TEXT, .s = bytes_str(names_show_index(t, ix, b->mem))};
     return (struct datum){
         .type = TYPE_TEXT,
-        .s = datum_output(v, ref_named_object(b->opts->catalog, v) != NULL ? NULL : b->opts->env,
-                          b->mem)};
+        .s = datum_output_exact(
+            v, ref_named_object(b->opts->catalog, v) != NULL ? NULL : b->opts->env, b->mem)};
 }
 
 static enum status kept_names(const struct binder *b, const struct datum *array, struct datum *out,
@@ -212,7 +213,7 @@ static enum status note_composite(struct binder *b, const struct expr *at, const
                                "object name among its fields");
         return err != NULL ? err_hint(err, "Write the value as ROW(...).") : ST_REJECT;
     }
-    add_literal(b, at, v->type, datum_text(v, b->mem));
+    add_literal(b, at, v->type, datum_output_exact(v, NULL, b->mem));
     return ST_OK;
 }
 
@@ -258,7 +259,7 @@ static enum status note_literal(struct binder *b, const struct expr *at, const s
                type_info(type_is_array(v->type) ? type_item_of(v->type) : v->type)->category) !=
             NULL ||
         (type_is_array(v->type) && lacks_array_nulls(b->opts->env)))
-        add_literal(b, at, v->type, datum_text(v, b->mem));
+        add_literal(b, at, v->type, datum_output_exact(v, NULL, b->mem));
     return ST_OK;
 }
 

@@ -15,6 +15,7 @@
 #include "sql/parse/parse.h"
 #include "sql/reject.h"
 #include "sql/types/cast.h"
+#include "sql/types/type_catalog.h"
 #include "sql/types/type_name.h"
 
 static const struct object *type_by_id(const struct catalog *c, uint32_t id)
@@ -210,7 +211,8 @@ static bool put_labels(struct buf *out, const struct catalog *c, const struct ma
         return false;
     v.type = array ? type_array_of(type) : type;
     buf_put(out, from, (size_t)(m->literal - from));
-    deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = datum_output(&v, &env, mem)});
+    deparse_literal(out,
+                    &(struct datum){.type = TYPE_UNKNOWN, .s = datum_output_exact(&v, &env, mem)});
     buf_printf(out, "::");
     return true;
 }

@@ -9,6 +9,7 @@
 #include "sql/catalog/row.h"
 #include "sql/parse/deparse.h"
 #include "sql/types/cast.h"
+#include "sql/types/type_catalog.h"
 
 struct place place_of_database(uint32_t id)
 {
@@ -199,7 +200,8 @@ const char *place_rows_text(const struct table *t, const struct placed_value *va
     row_get_part(&r, column->type, KEY_ASC, &v, mem);
     deparse_ident(&out, column->name);
     buf_printf(&out, " = ");
-    deparse_literal(&out, &(struct datum){.type = TYPE_TEXT, .s = datum_output(&v, env, mem)});
+    deparse_literal(&out,
+                    &(struct datum){.type = TYPE_TEXT, .s = datum_output_exact(&v, env, mem)});
     return buf_finish(&out, mem);
 }
 

@@ -8,6 +8,7 @@
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/record.h"
+#include "sql/types/type_catalog.h"
 
 /* Polymorphic types are checked as two enums that no object is: only polymorphic functions take
  * them. */
@@ -168,10 +169,10 @@ static enum status settle_initial(const struct change *c, struct aggregate_def *
         return unsupported("the initial value of an aggregate cannot name an object",
                            "Omit INITCOND, and let the transition function replace a NULL state.",
                            err);
-    text = datum_output(&meant, &plain, c->mem);
+    text = datum_output_exact(&meant, &plain, c->mem);
     if (datum_input(io->state.type, bytes_str(io->initial), &plain, c->mem, &other, NULL) !=
             ST_OK ||
-        !bytes_eq(datum_output(&other, &plain, c->mem), text))
+        !bytes_eq(datum_output_exact(&other, &plain, c->mem), text))
         io->initial = arena_strndup(c->mem, (const char *)text.ptr, text.len);
 out:
     return st;

@@ -5,6 +5,7 @@
 #include "sql/ddl/ddl_composite.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/reject.h"
+#include "sql/types/type_catalog.h"
 
 static enum status taken(const char *name, struct err *err)
 {
@@ -218,8 +219,8 @@ static enum status follow_label(struct change *c, const struct enum_def *renamed
             datum_input(a->state.type, bytes_str(a->initial), &before, c->mem, &state, NULL) !=
                 ST_OK)
             continue;
-        text = datum_output(&state, &after, c->mem);
-        if (!bytes_eq(text, datum_output(&state, &before, c->mem)))
+        text = datum_output_exact(&state, &after, c->mem);
+        if (!bytes_eq(text, datum_output_exact(&state, &before, c->mem)))
             TRY(put_initial(c, o, arena_strndup(c->mem, (const char *)text.ptr, text.len), err));
     }
 out:

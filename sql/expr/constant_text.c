@@ -2,7 +2,7 @@
 
 #include "sql/limits.h"
 #include "sql/types/cast.h"
-#include "sql/types/tsquery.h"
+#include "sql/types/type_catalog.h"
 
 struct naming {
     const struct func_env *env;
@@ -34,17 +34,13 @@ bool constant_text(const struct datum *v, const struct func_env *env, struct are
     struct func_env own;
     struct bytes text;
 
-    if (v->type == TYPE_TSQUERY) {
-        *out = tsquery_tree_text(tsquery_open(v->s, mem), mem);
-        return true;
-    }
     if (env == NULL || env->catalog == NULL) {
-        *out = datum_output(v, env, mem);
+        *out = datum_output_exact(v, env, mem);
         return true;
     }
     own = *env;
     own.catalog = &names; /* output needs nothing else of the catalog */
-    text = datum_output(v, &own, mem);
+    text = datum_output_exact(v, &own, mem);
     if (!naming.has_stopped)
         *out = text;
     return !naming.has_stopped;

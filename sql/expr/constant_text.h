@@ -9,8 +9,8 @@
 
 #include "sql/types/env.h"
 
-/* Like datum_output(). Returns false, and sets nothing, if the statement was cancelled or has timed
- * out, or if the names in the value are too long for any statement to read them back. */
+/* Like datum_output_exact(). Returns false, and sets nothing, if the statement was cancelled or has
+ * timed out, or if the names in the value are too long for any statement to read them back. */
 bool constant_text(const struct datum *v, const struct func_env *env, struct arena *mem,
                    struct bytes *out);
 

@@ -10,7 +10,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/types/cast.h"
-#include "sql/types/tsquery.h"
+#include "sql/types/type_catalog.h"
 
 /* Keys and bounds */
 
@@ -51,8 +51,7 @@ static void put_value(const struct pg_text_source *from, struct buf *out,
                                                : "false");
         return;
     }
-    text = type == TYPE_TSQUERY ? tsquery_tree_text(tsquery_open(v->value.s, from->mem), from->mem)
-                                : datum_output(&v->value, from->env, from->mem);
+    text = datum_output_exact(&v->value, from->env, from->mem);
     /* PostgreSQL leaves the quotes out where the number would be read with the same type. */
     if ((type == TYPE_INT4 || (type == TYPE_NUMERIC && memchr(text.ptr, '.', text.len) != NULL)) &&
         isdigit(text.ptr[0]))

@@ -48,6 +48,7 @@ struct text_style {
     int float_cut;
     const struct charset *charset; /* client_encoding (sql/types/charset.h); NULL: UTF-8 */
     bool no_array_nulls;           /* array_nulls is off */
+    bool is_exact;                 /* see datum_output_exact() */
     /* These settings name a locale whose formats Meridian does not have. */
     bool foreign_lc_time, foreign_lc_numeric, foreign_lc_monetary;
 };

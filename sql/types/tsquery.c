@@ -213,11 +213,6 @@ struct bytes tsquery_text(const struct tsquery *q, struct arena *mem)
     return print_query(q, false, mem);
 }
 
-struct bytes tsquery_tree_text(const struct tsquery *q, struct arena *mem)
-{
-    return print_query(q, true, mem);
-}
-
 static enum status tsquery_in(const struct type_input *in, struct datum *out, struct err *err)
 {
     enum status st = utf8_check(in->text, err);
@@ -228,7 +223,7 @@ static enum status tsquery_in(const struct type_input *in, struct datum *out, st
 static struct bytes tsquery_out(const struct datum *d, const struct func_env *env,
                                 struct arena *mem)
 {
-    return print_query(tsquery_open(d->s, mem), type_output_is_dump(env), mem);
+    return print_query(tsquery_open(d->s, mem), type_output_is_exact(env), mem);
 }
 
 /* PostgreSQL's binary form */

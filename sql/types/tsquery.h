@@ -41,8 +41,6 @@ const struct tsquery *tsquery_node(struct tsquery node, struct arena *mem);
 /* Returns the nodes of its words from right to left: q->n_words of them. */
 const struct tsquery **tsquery_words(const struct tsquery *q, struct arena *mem);
 struct bytes tsquery_text(const struct tsquery *q, struct arena *mem);
-/* PostgreSQL prints a & (b & c) as a & b & c, which is another value. This text keeps the tree. */
-struct bytes tsquery_tree_text(const struct tsquery *q, struct arena *mem);
 
 /* A query from which stop words were left out. They still count in the distances of phrases. */
 struct tsquery_part {

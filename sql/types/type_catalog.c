@@ -13,11 +13,24 @@
 #include "sql/types/ts_config.h"
 #include "sql/types/type_ops.h"
 
-bool type_output_is_dump(const struct func_env *env)
+struct bytes datum_output_exact(const struct datum *d, const struct func_env *env,
+                                struct arena *mem)
+{
+    struct func_env own = env != NULL ? *env : (struct func_env){0};
+    struct text_style style = own.style != NULL ? *own.style : (struct text_style){0};
+
+    style.is_exact = true;
+    own.style = &style;
+    return datum_output(d, &own, mem);
+}
+
+bool type_output_is_exact(const struct func_env *env)
 {
     const struct func_catalog *session = env != NULL ? env->catalog : NULL;
     bool is_dump;
 
+    if (env != NULL && env->style != NULL && env->style->is_exact)
+        return true;
     if (session == NULL || session->setting == NULL)
         return false;
     memory_guard_pause();

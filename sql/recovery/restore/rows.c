@@ -8,6 +8,7 @@
 #include "sql/catalog/row.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/types/cast.h"
+#include "sql/types/type_catalog.h"
 
 struct key_span restore_rows_span(const struct table *t, struct arena *mem)
 {
@@ -171,7 +172,7 @@ static enum status convert_text(const struct row_mapping *m, const struct datum 
 {
     const struct func_env *from = in->type == type ? &m->same_type_env : &m->from_env;
 
-    return datum_input(type, datum_output(in, from, mem), &m->to_env, mem, out, err);
+    return datum_input(type, datum_output_exact(in, from, mem), &m->to_env, mem, out, err);
 }
 
 /* By the cast that an INSERT would use, else through text, which is how enums keep their labels. */
