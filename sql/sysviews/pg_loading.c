@@ -46,18 +46,19 @@ static bool exceeds_limits(const struct bind_options *opts, const struct object 
             strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0);
 }
 
-/* Adds the functions that are called. Returns whether a query reads a relation. */
+/* Adds the functions that are called and the views that are read. Returns whether a query reads a
+ * table. */
 static bool follow_refs(const struct catalog *c, const struct object *from, struct refs all,
-                        struct uses *io_functions)
+                        struct uses *io_reached)
 {
     for (const struct ref *r = all.items; r < all.items + all.n; r++) {
         const struct object *o = ref_target(c, from, r);
+        const bool is_read = o != NULL && r->part == PART_QUERY && r->form == REF_OBJECT;
 
-        if (o != NULL && r->form == REF_CALL)
-            uses_add(io_functions, o->id);
-        if (o != NULL && r->part == PART_QUERY && r->form == REF_OBJECT &&
-            (o->table != NULL || o->view != NULL))
+        if (is_read && o->table != NULL)
             return true;
+        if (is_read ? o->view != NULL : o != NULL && r->form == REF_CALL)
+            uses_add(io_reached, o->id);
     }
     return false;
 }
@@ -74,7 +75,7 @@ static bool sets_path(const struct function_def *f)
 /* The same for a body in quotes, by its words. An interpreted one cannot be bound, so it also
  * counts if it calls a function that only the caller's search path finds. */
 static bool follow_words(const struct bind_options *opts, const struct function_def *f,
-                         struct uses *io_functions)
+                         struct uses *io_reached)
 {
     const struct catalog *c = opts->catalog;
     const bool needs_schemas = function_is_interpreted(f) && !sets_path(f);
@@ -104,7 +105,7 @@ static bool follow_words(const struct bind_options *opts, const struct function_
                 continue;
             if (needs_schemas && !is_qualified)
                 return true;
-            uses_add(io_functions, o->id);
+            uses_add(io_reached, o->id);
         }
         before = name;
         name = t.str;
@@ -126,18 +127,19 @@ static bool misses_name(const struct bind_options *opts, const struct object *o)
 static bool needs_path_or_rows(const struct bind_options *opts, const struct object *o, size_t at)
 {
     const struct catalog *c = opts->catalog;
-    struct uses functions = {.lists = true};
-    bool needs = follow_refs(c, o, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at), &functions);
+    struct uses reached = {.lists = true};
+    bool needs = follow_refs(c, o, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at), &reached);
 
-    for (size_t i = 0; !needs && i < functions.n; i++) {
-        const struct object *f = catalog_object_by_id(c, (uint32_t)functions.rows[i]);
+    for (size_t i = 0; !needs && i < reached.n; i++) {
+        const struct object *f = catalog_object_by_id(c, (uint32_t)reached.rows[i]);
 
         arena_reset(opts->mem);
-        needs = follow_refs(c, f, refs_of(c, f), &functions) ||
-                (f->function->form == BODY_STRING && f->function->aggregate == NULL &&
-                 (follow_words(opts, f->function, &functions) || misses_name(opts, f)));
+        needs = follow_refs(c, f, refs_of(c, f), &reached) ||
+                (f->function != NULL && f->function->form == BODY_STRING &&
+                 f->function->aggregate == NULL &&
+                 (follow_words(opts, f->function, &reached) || misses_name(opts, f)));
     }
-    uses_fini(&functions);
+    uses_fini(&reached);
     return needs;
 }
 
