@@ -544,6 +544,11 @@ static bool is_lost(void *arg)
     return step->lost > 0;
 }
 
+static bool has_stepped_down(void *leader)
+{
+    return leader_term(leader) == 0;
+}
+
 /*
  * The leader is lost while a chain is on its way. What was in its log before it was cut off may stay, and then with all that it
  * rests on; of the rest nothing does, and whoever read it and has not committed is aborted.
@@ -570,6 +575,8 @@ static void leader_lost_in_the_middle_of_a_chain(void **state)
     assert_reads(reads, "chain", TXN_LOCK_SHARED, want);
     assert_int_equal(txn_answer(reads, &err), ST_ABORT); /* a lease later */
     world_wait(is_lost, &steps[STEPS - 1], "the last one is lost");
+    /* A leader reports its lost commits just before it ends its term. */
+    world_wait(has_stepped_down, s->system, "the old leader's term has ended");
     other = world_leader(&w); /* until then what only the old leader has may still be chosen */
     set_fault(&heard);
     assert_int_equal(txn_commit_wait(writes, NULL, &err), ST_ABORT);
