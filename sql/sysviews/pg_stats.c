@@ -88,8 +88,7 @@ static enum status fill_stats(const struct virtual_source *from, struct virtual_
             const struct column_stats *known = stats_column(s, t->columns[c].id);
 
             /* A rewrite or TRUNCATE may have removed values before a role got its privileges. */
-            if (known != NULL && (known->index == 0 || known->index == t->indexes[0].id) &&
-                !t->columns[c].hidden &&
+            if (known != NULL && known->index == t->indexes[0].id && !t->columns[c].hidden &&
                 rights_user_may(from->env, from->env->user, t->id, t->columns[c].name, "SELECT") &&
                 !rights_policies_apply(from->env, from->env->user, t->id))
                 st = put_column(from, t, &t->columns[c], known, out, err);

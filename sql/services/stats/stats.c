@@ -143,7 +143,8 @@ static enum status get_column(struct bytes value, struct arena *mem, struct colu
     out->distinct = get_double(&in);
     out->common = get_values(&in, true, mem, &out->n_common);
     out->bounds = in.bad ? NULL : get_values(&in, false, mem, &out->n_bounds);
-    out->index = !in.bad && rd_left(&in) > 0 ? (uint32_t)rd_varint(&in) : 0;
+    /* Release 0.2.0 records no index. Assuming the first hides the values after any rewrite. */
+    out->index = !in.bad && rd_left(&in) > 0 ? (uint32_t)rd_varint(&in) : 1;
     return in.bad ? damaged(err) : ST_OK;
 }
 

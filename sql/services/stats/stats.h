@@ -26,7 +26,7 @@ struct stats_value {
 
 struct column_stats {
     uint32_t column; /* id */
-    uint32_t index;  /* the id of the primary index that was read; 0 if 0.2.0 has read it */
+    uint32_t index;  /* the id of the primary index that was read */
     double null_share;
     double width;    /* bytes on average, of values that are not NULL */
     double distinct; /* as PostgreSQL has it: below 0, a share of the rows; 0 is not known */
