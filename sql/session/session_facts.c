@@ -473,15 +473,22 @@ static enum status name_of(void *arg, enum sql_type reg, int64_t oid, struct are
 
 /* Settings */
 
-static const char *setting(void *arg, const char *name)
+/* Returns NULL for other settings. */
+static const char *transaction_mode(struct session *s, const char *name)
 {
-    struct session *s = arg;
-
     if (strcasecmp(name, "transaction_isolation") == 0)
         return isolation_name(session_isolation(s));
     if (strcasecmp(name, "transaction_read_only") == 0)
         return session_is_read_only(s) ? "on" : "off";
-    return settings_get(s->settings, name, NULL);
+    return NULL;
+}
+
+static const char *setting(void *arg, const char *name)
+{
+    struct session *s = arg;
+    const char *mode = transaction_mode(s, name);
+
+    return mode != NULL ? mode : settings_get(s->settings, name, NULL);
 }
 
 static enum status view_rows(void *arg, const char *view, const struct func_columns *columns,
@@ -493,6 +500,21 @@ static enum status view_rows(void *arg, const char *view, const struct func_colu
     return virtual_pg_rows(&from, view, columns, mem, out, err);
 }
 
+struct setting_visit {
+    struct session *session;
+    void (*fn)(void *arg, const char *name, const char *value, const char *what);
+    void *arg;
+};
+
+/* The transaction's modes override the stored values. */
+static void visit_setting(void *arg, const char *name, const char *stored, const char *what)
+{
+    const struct setting_visit *v = arg;
+    const char *mode = transaction_mode(v->session, name);
+
+    v->fn(v->arg, name, mode != NULL ? mode : stored, what);
+}
+
 static void each_setting(void *arg,
                          void (*fn)(void *fn_arg, const char *name, const char *value,
                                     const char *what),
@@ -500,7 +522,7 @@ static void each_setting(void *arg,
 {
     struct session *s = arg;
 
-    settings_each(s->settings, fn, fn_arg);
+    settings_each(s->settings, visit_setting, &(struct setting_visit){s, fn, fn_arg});
 }
 
 static enum status set(void *arg, const char *name, const char *value, bool local, struct err *err)

@@ -226,7 +226,7 @@ static enum status do_show(struct session *s, const struct show_stmt *t, const s
     enum status st = ST_OK;
 
     if (strcasecmp(t->name, "all") == 0) {
-        settings_each(s->settings, show_setting, &w);
+        s->env.catalog->each_setting(s, show_setting, &w);
         return ST_OK;
     }
     if (strcasecmp(t->name, "cluster") == 0) {
