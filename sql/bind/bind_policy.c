@@ -68,6 +68,26 @@ static enum status check_collations(const struct securing *s, const struct view_
     return ST_OK;
 }
 
+/* Stored SQL names objects by their ids, so the binder's own message would mean nothing. */
+static enum status explain_missing(const struct securing *s, enum status st)
+{
+    static const char *const states[] = {SQLSTATE_UNDEFINED_TABLE, SQLSTATE_UNDEFINED_FUNCTION,
+                                         SQLSTATE_UNDEFINED_OBJECT, SQLSTATE_INVALID_SCHEMA_NAME,
+                                         SQLSTATE_INVALID_COLUMN_REFERENCE};
+
+    if (st != ST_REJECT || s->err == NULL ||
+        s->b->opts->catalog->version >= s->use->whose->catalog->version)
+        return st;
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
+        if (strcmp(s->err->sqlstate, states[i]) == 0)
+            return err_set(s->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                           "a policy of table \"%s\" uses an object or a column that did not exist "
+                           "at that time",
+                           s->use->table->name);
+    }
+    return st;
+}
+
 /* The row stands from `slot` on. A relation of its own takes the notes of the columns that are
  * used, since a policy needs no privilege on them. */
 static enum status bind_stored(const struct securing *s, const struct view_def *stored,
@@ -94,7 +114,7 @@ static enum status bind_stored(const struct securing *s, const struct view_def *
                        r->table->name);
     TRY(rte_add(&k, r, 0, s->err));
     scope_add_rte(b, &k, r);
-    TRY(bind_condition(b, &k, select->where, "POLICY", out, s->err));
+    TRY(explain_missing(s, bind_condition(b, &k, select->where, "POLICY", out, s->err)));
 out:
     return st;
 }
