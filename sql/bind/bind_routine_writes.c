@@ -6,6 +6,7 @@
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/policy.h"
+#include "sql/parse/find_word.h"
 #include "sql/parse/lex.h"
 
 /* Every statement that writes, locks or runs other statements has one of these words. */
@@ -61,7 +62,7 @@ static bool spells_write(const struct catalog *c, const struct object *o, struct
         return true;
     for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
         if (other->function != NULL && is_volatile(other->function) && other->id != o->id &&
-            strcasestr(f->body.sql, other->name) != NULL)
+            sql_text_may_name(f->body.sql, other->name))
             return true;
     }
     return false;
@@ -127,7 +128,7 @@ bool routine_may_write(const struct catalog *c, const struct object *o, struct a
     s.seen = arena_zalloc(mem, c->n_objects * sizeof *s.seen);
     s.pending = arena_alloc(mem, c->n_objects * sizeof *s.pending);
     for (const struct object *other = c->objects; other < c->objects + c->n_objects; other++) {
-        if (may_hide_calls(other) && strcasestr(o->function->body.sql, other->name) != NULL)
+        if (may_hide_calls(other) && sql_text_may_name(o->function->body.sql, other->name))
             add_pending(&s, other);
     }
     while (!found && s.n_pending > 0)
@@ -148,5 +149,5 @@ static bool is_execute(const char *word)
 
 bool routine_hides_names(const struct function_def *f, struct arena *mem)
 {
-    return has_word(f->body.sql, is_execute, mem) || strcasestr(f->body.sql, "u&\"") != NULL;
+    return has_word(f->body.sql, is_execute, mem) || sql_text_escapes_names(f->body.sql);
 }

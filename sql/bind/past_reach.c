@@ -59,8 +59,11 @@ static void add_words(struct search *s, const char *text)
 
 static bool is_spelled(const struct search *s, const char *name)
 {
+    /* A longer name is cut between characters, so a body may have more of the last word. */
+    const bool may_be_cut = strlen(name) > CATALOG_NAME_MAX - 4;
+
     for (catalog_row word; (word = next_word(&name)) != 0;) {
-        if (!uses_has(&s->words, word))
+        if (!uses_has(&s->words, word) && !(may_be_cut && *name == '\0'))
             return false;
     }
     return true;

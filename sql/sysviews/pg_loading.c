@@ -7,6 +7,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/uses.h"
+#include "sql/parse/find_word.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
 
@@ -169,7 +170,7 @@ enum pg_check_time pg_dump_check_time(const struct catalog *c, const struct func
 static void add_named_functions(const struct catalog *c, const char *body, struct uses *io)
 {
     for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (o->function != NULL && strcasestr(body, o->name) != NULL)
+        if (o->function != NULL && sql_text_may_name(body, o->name))
             uses_add(io, o->id);
     }
 }
