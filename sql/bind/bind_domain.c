@@ -94,6 +94,12 @@ static enum status add_rules_of(const struct bind_options *opts, const struct ob
     return st;
 }
 
+/* Checks that cast to domains can take exponential time, so only what may run expands them. */
+static bool omits_rules(const struct bind_options *opts)
+{
+    return opts->as_written || opts->loading;
+}
+
 /* A value of a domain over a composite type must also satisfy the domains of its fields. */
 static enum status add_field_rules(const struct bind_options *opts, enum sql_type base,
                                    struct domain_rules *io, struct err *err)
@@ -101,7 +107,7 @@ static enum status add_field_rules(const struct bind_options *opts, enum sql_typ
     const struct domain_rules *fields = NULL;
     enum status st = ST_OK;
 
-    if (opts->as_written || io->inner != NULL || !row_type_has_domain(opts->catalog, base))
+    if (omits_rules(opts) || io->inner != NULL || !row_type_has_domain(opts->catalog, base))
         return ST_OK;
     TRY(bind_rules_of_fields(opts, base, &fields, err));
     if (fields->of_items) {
@@ -133,7 +139,7 @@ enum status bind_domain(const struct bind_options *opts, uint32_t id, bool of_it
     r->items = arena_alloc(opts->mem, count_rules(opts->catalog, d) * sizeof *r->items);
     for (int i = 0; d != NULL && i < DOMAIN_DEPTH_MAX; i++, d = domain_of(opts->catalog, d->over)) {
         r->not_null |= d->not_null;
-        if (!opts->as_written) /* checks that cast to domains can take exponential time */
+        if (!omits_rules(opts))
             TRY(add_rules_of(opts, catalog_object_by_id(opts->catalog, id), r, err));
         id = d->over;
         if (domain_is_over_items(opts->catalog, d)) {

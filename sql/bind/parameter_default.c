@@ -40,8 +40,8 @@ struct typed_default {
     const struct typed_default *next;
 };
 
-/* Printing needs only the type of a default. Each one is bound once, because defaults that call
- * functions with defaults would otherwise take exponential time. */
+/* Printing and loading need only the type of a default. Each one is bound once, because defaults
+ * that call functions with defaults would otherwise take exponential time. */
 static enum status stand_in_for_default(struct binder *b, const struct object *f,
                                         const struct function_arg *a, int pos, struct bx **out,
                                         struct err *err)
@@ -75,6 +75,6 @@ enum status bind_parameter_default(struct binder *b, const struct object *f,
                                    const struct function_arg *a, int pos, struct bx **out,
                                    struct err *err)
 {
-    return b->opts->as_written ? stand_in_for_default(b, f, a, pos, out, err)
-                               : bind_default(b, f, a, out, err);
+    return b->opts->as_written || b->opts->loading ? stand_in_for_default(b, f, a, pos, out, err)
+                                                   : bind_default(b, f, a, out, err);
 }

@@ -125,15 +125,22 @@ static enum status tree_has_rows(struct change *c, const struct table *t, bool *
 /* Old rows may no longer pass a function that runs queries, and one that needs a search path fails
  * in a dump. The restore keeps such a check as NOT VALID instead of losing it. */
 static enum status skip_validation_in_restore(struct change *c, const struct table *t,
-                                              const struct bx *check, struct constraint *k,
+                                              const struct expr *check, struct constraint *k,
                                               struct err *err)
 {
     const struct table *old = catalog_table_by_id(c->catalog, t->id);
+    const struct bind_options to_run = {.catalog = c->catalog, .env = c->env->env, .mem = c->mem};
+    struct bx *bound;
+    bool has_rows = false;
     enum status st = ST_OK;
 
-    if (k->not_valid || old == NULL || ddl_checks_bodies(c) || !calls_query(check))
+    if (k->not_valid || old == NULL || ddl_checks_bodies(c))
         return ST_OK;
-    TRY(tree_has_rows(c, ddl_latest(c, old), &k->not_valid, err));
+    TRY(tree_has_rows(c, ddl_latest(c, old), &has_rows, err));
+    if (!has_rows)
+        return ST_OK;
+    TRY(bind_check(&to_run, t, check, NULL, &bound, err));
+    k->not_valid = calls_query(bound);
     if (k->not_valid)
         ddl_notice(
             c->env, SQLSTATE_WARNING, "WARNING",
@@ -162,7 +169,7 @@ enum status ddl_add_check(struct change *c, struct table *t, const char *name, s
         TRY(ddl_constraint_name_free(t, name, err));
     else
         k.name = free_constraint_name(c, t, only_column(t, used), "check");
-    TRY(skip_validation_in_restore(c, t, bound, &k, err));
+    TRY(skip_validation_in_restore(c, t, e, &k, err));
     TRY(kept_copy(e, c->mem, &copy, err));
     opts.uses = &uses;
     TRY(bind_check(&opts, t, copy, NULL, &bound, err));

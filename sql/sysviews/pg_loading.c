@@ -13,16 +13,28 @@
 
 /* Checks */
 
+static const char *check_sql(const struct object *o, size_t at)
+{
+    return o->table != NULL ? o->table->constraints[at].check_sql : o->domain->checks[at].sql;
+}
+
+/* A check may be large by itself, as with a long list of values. */
+static size_t binding_budget(const struct object *o, size_t at)
+{
+    const size_t limit = memory_statement_limit();
+    const size_t share = PG_DUMP_BINDING_BYTES + 1024 * strlen(check_sql(o, at));
+
+    return share > limit ? limit : share;
+}
+
 static enum status bind_stored_check(const struct bind_options *opts, const struct object *o,
                                      size_t at, struct err *err)
 {
-    const char *sql =
-        o->table != NULL ? o->table->constraints[at].check_sql : o->domain->checks[at].sql;
     struct expr *e;
     struct bx *bound;
     enum status st;
 
-    TRY(sql_parse_kept_expr(sql, opts->mem, &e, err));
+    TRY(sql_parse_kept_expr(check_sql(o, at), opts->mem, &e, err));
     TRY(o->table != NULL ? bind_check(opts, o->table, e, NULL, &bound, err)
                          : bind_value_check(opts, o->domain->base, e, &bound, err));
 out:
@@ -156,7 +168,7 @@ enum pg_check_time pg_dump_check_time(const struct catalog *c, const struct func
         !refs_run_code(c, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at)))
         return CHECK_AS_USUAL;
     own.defers_calls = true;
-    arena_init(&mem, memory_statement_limit());
+    arena_init(&mem, binding_budget(o, at));
     if (exceeds_limits(&opts, o, at))
         time = CHECK_NEVER;
     else if (needs_path_or_rows(&opts, o, at)) /* A domain in an array cannot be validated. */

@@ -10,6 +10,10 @@
 #include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
 
+/* What a dump spends on analyzing one definition. A few short definitions can
+ * expand to fill any memory, and the dump would wait for each. */
+enum { PG_DUMP_BINDING_BYTES = 16 << 20 };
+
 /* When a load tests rows against a valid check. The last two are shown as not validated, so that
  * pg_dump adds them after the rows. */
 enum pg_check_time {

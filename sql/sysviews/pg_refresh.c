@@ -7,6 +7,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/uses.h"
+#include "sql/sysviews/pg_loading.h"
 
 /* Adds the views and functions that the query or body of `o` runs. */
 static void add_sources(const struct catalog *c, const struct object *o, struct uses *io)
@@ -57,9 +58,6 @@ static bool query_is_refused(const struct bind_options *opts, const struct selec
     return false;
 }
 
-/* A few short definitions can expand to fill any memory, and the dump would wait for each. */
-enum { BINDING_BYTES_MAX = 16 << 20 };
-
 /* The query is bound as REFRESH binds it, also with the dump's row_security. */
 static bool owner_is_refused(const struct catalog *c, const struct func_env *env,
                              const struct object *o)
@@ -79,7 +77,7 @@ static bool owner_is_refused(const struct catalog *c, const struct func_env *env
         return false;
     as_owner.user = &owner;
     as_owner.defers_calls = true;
-    arena_init(&mem, BINDING_BYTES_MAX);
+    arena_init(&mem, PG_DUMP_BINDING_BYTES);
     refused = kept_query_parse(o->table->query, &mem, &select, &why) == ST_OK &&
               query_is_refused(&opts, select);
     refused |= mem.used > mem.budget;
