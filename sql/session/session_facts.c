@@ -51,6 +51,7 @@ static struct bytes tell_constraint(const struct session *s, const struct func_q
 {
     const struct table *t;
     const struct index *ix = pg_index(s->catalog, q->oid, &t);
+    const struct object *o;
 
     if (ix != NULL)
         return bytes_str(pg_key_text(source, t, ix));
@@ -59,13 +60,10 @@ static struct bytes tell_constraint(const struct session *s, const struct func_q
         if (pg_part_oid(s->catalog, t, t->constraints[i].id) == q->oid)
             return with_validity(source, catalog_object_by_id(s->catalog, t->id), i,
                                  pg_constraint_text(source, t, &t->constraints[i]));
-    for (size_t i = 0; i < s->catalog->n_objects; i++) {
-        const struct object *o = &s->catalog->objects[i];
-
-        for (size_t k = 0; o->domain != NULL && k < o->domain->n_checks; k++)
-            if (pg_domain_check_oid(s->catalog, o, k) == q->oid)
-                return with_validity(source, o, k, pg_domain_check_text(source, o->domain, k));
-    }
+    o = catalog_object_by_id(s->catalog, pg_part_owner(s->catalog, q->oid));
+    for (size_t k = 0; o != NULL && o->domain != NULL && k < o->domain->n_checks; k++)
+        if (pg_domain_check_oid(s->catalog, o, k) == q->oid)
+            return with_validity(source, o, k, pg_domain_check_text(source, o->domain, k));
     return (struct bytes){0};
 }
 

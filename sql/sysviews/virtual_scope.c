@@ -21,6 +21,7 @@ static const struct key_column {
     {"pg_constraint", "confrelid", KEY_OID | KEY_MAY_BE_ZERO | KEY_REFERENCED},
     {"pg_constraint", "conname", KEY_PART_NAME},
     {"pg_constraint", "conrelid", KEY_OID | KEY_MAY_BE_ZERO},
+    {"pg_constraint", "contypid", KEY_OID | KEY_MAY_BE_ZERO},
     {"pg_constraint", "oid", KEY_OID},
     {"pg_depend", "objid", KEY_OID},
     {"pg_depend", "refobjid", KEY_OID | KEY_REFERENCED | KEY_DEPENDED_ON},
