@@ -69,6 +69,8 @@ struct refs refs_derive(const struct catalog *c, const struct object *o, struct 
 struct bind_uses;
 typedef void (*refs_text_fn)(void *arg, const char *sql, const struct bind_uses *uses);
 void refs_each_text(const struct catalog *c, const struct object *o, refs_text_fn fn, void *arg);
+/* Returns how many stored texts of `o` cannot be bound. */
+size_t refs_count_invalid(const struct catalog *c, const struct object *o);
 struct refs refs_of_part(struct refs all, enum ref_part part, size_t at);
 bool refs_include(struct refs all, uint32_t id, uint32_t column);
 /* Do the expressions call a user's function, or cast to a domain, which runs its checks? */

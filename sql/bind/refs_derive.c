@@ -42,6 +42,7 @@ struct walker {
     size_t first;         /* its first reference */
     refs_text_fn on_text; /* may be NULL */
     void *arg;
+    size_t n_invalid; /* texts that could not be bound */
 };
 
 static void begin_part(struct walker *w, enum ref_part part, size_t at)
@@ -233,6 +234,7 @@ static bool add_stored(struct walker *w, struct stored s)
                                           .lenient = attempt > 0};
 
         st = bind_stored(w, &opts, &s);
+        w->n_invalid += st != ST_OK && attempt == 0;
         add_uses(w, &uses);
         if (st == ST_OK && w->on_text != NULL)
             w->on_text(w->arg, s.sql, &uses);
@@ -510,7 +512,8 @@ struct refs refs_derive(const struct catalog *c, const struct object *o, struct 
     return all;
 }
 
-void refs_each_text(const struct catalog *c, const struct object *o, refs_text_fn fn, void *arg)
+static size_t walk_texts(const struct catalog *c, const struct object *o, refs_text_fn fn,
+                         void *arg)
 {
     struct arena mem;
     struct walker w = {.catalog = c, .object = o, .mem = &mem, .on_text = fn, .arg = arg};
@@ -521,4 +524,15 @@ void refs_each_text(const struct catalog *c, const struct object *o, refs_text_f
     ARRAY_FINI(&w.found);
     arena_fini(&w.scratch);
     arena_fini(&mem);
+    return w.n_invalid;
+}
+
+void refs_each_text(const struct catalog *c, const struct object *o, refs_text_fn fn, void *arg)
+{
+    (void)walk_texts(c, o, fn, arg);
+}
+
+size_t refs_count_invalid(const struct catalog *c, const struct object *o)
+{
+    return walk_texts(c, o, NULL, NULL);
 }

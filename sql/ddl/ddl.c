@@ -25,6 +25,7 @@
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_replication.h"
 #include "sql/ddl/ddl_restate.h"
+#include "sql/ddl/ddl_row_users.h"
 #include "sql/ddl/ddl_trigger.h"
 #include "sql/ddl/ddl_writers.h"
 #include "sql/ddl/dry_run_hooks.h"
@@ -190,6 +191,7 @@ static enum status follow_logging(struct change *c, struct err *err)
 
 enum status ddl_check_written_tables(struct change *c, struct err *err)
 {
+    struct catalog *after = NULL;
     bool compared = false;
     enum status st = ST_OK;
 
@@ -203,12 +205,15 @@ enum status ddl_check_written_tables(struct change *c, struct err *err)
         now.name = x->now->name;
         TRY(ddl_check_relation_name(c, &now, err));
         TRY(ddl_check_hidden_type(c, &now, err));
-        if (was != NULL && !compared && row_type_fields_differ(was, &now)) {
+        if (was == NULL || !row_type_fields_differ(was, &now))
+            continue;
+        if (!compared)
             TRY(ddl_check_meanings(c, was, err));
-            compared = true; /* that compares the whole change */
-        }
+        compared = true; /* that compares the whole change */
+        TRY(ddl_check_row_users(c, was, &after, err));
     }
 out:
+    catalog_unref(after);
     return st;
 }
 

@@ -9,6 +9,7 @@
 #include "sql/ddl/ddl_collation.h"
 #include "sql/ddl/ddl_policy.h"
 #include "sql/ddl/ddl_restate.h"
+#include "sql/ddl/ddl_row_users.h"
 #include "sql/parse/find_word.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
@@ -160,6 +161,7 @@ out:
 enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, struct err *err)
 {
     const struct object *old;
+    struct catalog *after = NULL;
     struct attributes all;
     enum sql_type type;
     enum status st = ST_OK;
@@ -176,7 +178,9 @@ enum status ddl_alter_composite(struct change *c, const struct type_stmt *s, str
         TRY(apply(&all, &s->attributes[i], err));
     TRY(put_attributes(&all, old, err));
     TRY(ddl_check_meanings(c, old, err));
+    TRY(ddl_check_row_users(c, old, &after, err));
 out:
+    catalog_unref(after);
     return st;
 }
 
@@ -289,25 +293,14 @@ static const struct object *pinned_by(const struct catalog *c, const struct ref_
     return user;
 }
 
-static enum status refuse_use(const struct object *type, const struct object *user, struct err *err)
-{
-    (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "cannot alter %s \"%s\" because %s \"%s\" uses its row type", object_noun(type),
-                  type->name, object_noun(user), user->name);
-    return err_hint(err, "Drop that use first, or convert its column to another type.");
-}
-
 static enum status check_unused(const struct change *c, const struct object *type,
                                 const struct object *now, bool appends, struct err *err)
 {
     for (const struct ref_link *l = refs_to(c->catalog, type->id); l != NULL; l = l->next) {
         const struct object *user = pinned_by(c->catalog, l, type, now, appends);
 
-        if (user == NULL)
-            continue;
-        if (object_has(user, OBJECT_IS_TABLE_RULE))
-            user = catalog_object_by_id(c->catalog, user->schema);
-        return refuse_use(type, user, err);
+        if (user != NULL)
+            return ddl_refuse_row_use(c, type, user, err);
     }
     return ST_OK;
 }
@@ -320,7 +313,7 @@ static enum status check_no_own_cast(const struct change *c, const struct object
 
     for (size_t i = 0; i < all.n; i++) {
         if (all.items[i].form == REF_CAST && all.items[i].id == table->id)
-            return refuse_use(table, table, err);
+            return ddl_refuse_row_use(c, table, table, err);
     }
     return ST_OK;
 }

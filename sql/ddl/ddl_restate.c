@@ -8,6 +8,7 @@
 #include "sql/catalog/policy.h"
 #include "sql/catalog/temp_pins.h"
 #include "sql/catalog/trigger.h"
+#include "sql/ddl/ddl_row_users.h"
 
 /* The texts of one object that change. They are known by their addresses. */
 struct restatement {
@@ -162,34 +163,10 @@ static void list_fields(void *arg, const char *sql, const struct bind_uses *uses
     note_text(r, sql, kept_list_fields(sql, uses, r->c->mem));
 }
 
-/* Returns `o` and all that may get at its rows, however many functions and views lie between. */
-static const struct object **users_of(struct change *c, const struct object *o, size_t *out_n)
-{
-    struct uses *watching = ddl_begin_search(c);
-    bool *seen = arena_zalloc(c->mem, c->catalog->n_objects * sizeof *seen);
-    const struct object **all = NULL;
-    size_t n = 0;
-
-    ARENA_EXTEND(c->mem, all, n);
-    all[n++] = o;
-    for (size_t i = 0; i < n; i++) {
-        for (const struct ref_link *l = refs_to(c->catalog, all[i]->id); l != NULL; l = l->next) {
-            if (l->ref->part == PART_CONSTRAINT || seen[l->from - c->catalog->objects])
-                continue;
-            seen[l->from - c->catalog->objects] = true;
-            ARENA_EXTEND(c->mem, all, n);
-            all[n++] = l->from;
-        }
-    }
-    ddl_end_search(c, watching);
-    *out_n = n;
-    return all;
-}
-
 enum status ddl_list_known_fields(struct change *c, const struct object *o, struct err *err)
 {
     size_t n;
-    const struct object **users = users_of(c, o, &n);
+    const struct object **users = ddl_users_of(c, o, &n);
     enum status st = ST_OK;
 
     for (size_t i = 1; st == ST_OK && i < n; i++) {

@@ -7,6 +7,7 @@
 #include "sql/ddl/ddl_cycles.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_restate.h"
+#include "sql/ddl/ddl_row_users.h"
 #include "sql/reject.h"
 #include "sql/types/type_name.h"
 
@@ -153,6 +154,7 @@ static enum status replace(struct change *c, const struct object *old, struct vi
                            struct err *err)
 {
     struct column *columns = ddl_own_view_columns(c, v);
+    struct catalog *after = NULL;
     enum status st = ST_OK;
 
     if (old->view == NULL)
@@ -169,7 +171,10 @@ static enum status replace(struct change *c, const struct object *old, struct vi
         columns[i].default_sql = old->view->columns[i].default_sql;
     TRY(ddl_put_view(c, old, v, err));
     TRY(ddl_check_view_depth(c, old, err));
+    if (v->n_columns > old->view->n_columns)
+        TRY(ddl_check_row_users(c, old, &after, err));
 out:
+    catalog_unref(after);
     return st;
 }
 
