@@ -9,6 +9,7 @@
 #include "recovery/format/database_folder.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/leftovers.h"
 #include "sql/recovery/restore/regions.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
@@ -443,4 +444,5 @@ void table_restore_register(struct sql_database *db)
                                                     .has_lost_target = has_lost_database,
                                                     .changes_data = true});
     restore_piece_register(db);
+    leftovers_register(&db->job_env);
 }

@@ -1,5 +1,6 @@
 #include "txn/jobs/job_import.h"
 
+#include "txn/jobs/counter.h"
 #include "txn/jobs/jobs_int.h"
 
 /* The table also holds the counter of ids, and the rows of tasks. */
@@ -62,5 +63,16 @@ enum status job_import(struct jobs *j, struct txn *t, struct bytes row, struct e
     TRY(job_write(t, &job, err));
 out:
     arena_fini(&mem);
+    return st;
+}
+
+enum status job_skip_ids(struct txn_space *space, uint64_t id, struct err *err)
+{
+    struct buf key = {0};
+    enum status st;
+
+    job_key(&key, 0);
+    st = counter_take_many(space, buf_bytes(&key), id, 1, NULL, &id, err);
+    buf_fini(&key);
     return st;
 }

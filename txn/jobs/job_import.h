@@ -15,5 +15,7 @@ bool job_is_unfinished_change(const struct jobs *j, struct bytes key, struct byt
 /* Writes an importable job under a new id, with its state and progress, for any node to take. */
 enum status job_import(struct jobs *j, struct txn *t, struct bytes row,
                        struct err *err) MRD_CHECKED;
+/* Keeps new jobs from getting `id` or a lower one. It commits on its own. */
+enum status job_skip_ids(struct txn_space *space, uint64_t id, struct err *err) MRD_CHECKED;
 
 #endif

@@ -4,6 +4,7 @@
 #include "sql/catalog/sequence.h"
 #include "sql/catalog/sequence_blocks.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
+#include "sql/recovery/restore/leftovers.h"
 #include "txn/admin/protection.h"
 #include "txn/admin/version.h"
 #include "txn/jobs/job_import.h"
@@ -130,11 +131,27 @@ static tstamp standby_drops_until(const struct publishing *p)
                : TSTAMP_MAX;
 }
 
+static enum status note_leftovers(struct publishing *p, struct err *err)
+{
+    const struct cluster_restore_options *o = &p->c->r->o;
+    struct txn_schema_lease lease;
+    struct catalog *all = NULL;
+    enum status st;
+
+    TRY(txn_schema_latest(o->space, &p->c->how, &lease, err));
+    TRY(catalog_cache_current(o->cache, &p->c->how, &lease, &all, err));
+    st = leftovers_note(o->space, o->jobs, p->txn, all, err);
+out:
+    catalog_unref(all);
+    return st;
+}
+
 static enum status open_for_writes(struct publishing *p, struct err *err)
 {
     enum status st;
 
     TRY(drop_dead_spans(p, TSTAMP_MAX, err));
+    TRY(note_leftovers(p, err)); /* R12 */
     TRY(restore_rows_each(p->txn, RESTORE_ROW_SOURCE_JOB, TXN_LOCK_EXCLUSIVE,
                           (struct row_visitor){import_job, p}, err));
     if (p->state.skip_sequences > 0)
