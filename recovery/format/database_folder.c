@@ -1,8 +1,10 @@
 #include "recovery/format/database_folder.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <strings.h>
 
+#include "base/arena_array.h"
 #include "base/units.h"
 #include "recovery/format/stored_file.h"
 
@@ -45,6 +47,11 @@ enum status database_folder_refuse(const struct destination *d, struct err *err)
 
 /* Choosing */
 
+struct candidate {
+    const char *cluster;
+    struct backup_interval interval;
+};
+
 struct choice {
     const struct database_search *search;
     const char *own; /* this cluster's id */
@@ -55,7 +62,45 @@ struct choice {
     /* The newest of the folders whose database is not known, because no manifest can be read. */
     const char *doubt;
     tstamp doubt_reach;
+    struct candidate *candidates; /* the intervals of all folders that count, in mem */
+    size_t n_candidates;
 };
+
+static void add_candidates(struct choice *c, const struct backup_listing *l, tstamp until)
+{
+    const char *cluster = database_folder_cluster(l->cluster_id, c->mem);
+
+    for (size_t i = 0; i < l->n_intervals && l->intervals[i].from <= until; i++) {
+        ARENA_EXTEND(c->mem, c->candidates, c->n_candidates);
+        c->candidates[c->n_candidates++] = (struct candidate){cluster, l->intervals[i]};
+    }
+}
+
+static int by_start(const void *a, const void *b)
+{
+    const struct candidate *x = a, *y = b;
+
+    return (x->interval.from > y->interval.from) - (x->interval.from < y->interval.from);
+}
+
+static struct backup_listing unite_candidates(struct choice *c)
+{
+    struct backup_listing l = {.cluster_id = database_folder_cluster(c->folder, c->mem)};
+
+    l.intervals = arena_alloc(c->mem, c->n_candidates * sizeof *l.intervals);
+    qsort(c->candidates, c->n_candidates, sizeof *c->candidates, by_start);
+    for (const struct candidate *k = c->candidates; k < c->candidates + c->n_candidates; k++) {
+        struct backup_interval *last = l.n_intervals > 0 ? &l.intervals[l.n_intervals - 1] : NULL;
+
+        if (strcmp(k->cluster, l.cluster_id) != 0)
+            continue;
+        if (last == NULL || last->to < k->interval.from)
+            l.intervals[l.n_intervals++] = k->interval;
+        else if (last->to < k->interval.to)
+            last->to = k->interval.to;
+    }
+    return l;
+}
 
 /* Returns the folder's newest time if it covers `t`. Otherwise the result is negative, and greater
  * the nearer before `t` it can be restored, so that the error offers the best time. */
@@ -163,10 +208,14 @@ static enum status consider(struct choice *c, const struct backup_folder *folder
     if (l.n_entries == 0)
         return ST_OK;
     matches &= (s->t != BACKUP_NEWEST ? s->t : reach_of(&l, s->t, c->mem)) <= until;
-    if (!matches && !s->only_by_id)
+    if (!matches && !s->only_by_id) {
+        until = TSTAMP_MAX;
         TRY(has_name(c, folder, &l, &matches, err));
-    if (matches)
+    }
+    if (matches) {
         offer(c, folder->cluster_id, reach_of(&l, s->t, c->mem));
+        add_candidates(c, &l, until);
+    }
 out:
     return st;
 }
@@ -188,8 +237,11 @@ static enum status add_cluster(struct choice *c, struct backup_folder folder, st
     folder.cluster_id = database_folder_cluster(c->folder, c->mem);
     TRY(backup_list(&folder, c->mem, &l, err));
     reach = reach_of(&l, c->search->t, c->mem);
-    if (l.n_entries > 0 && reach >= c->reach)
+    add_candidates(c, &l, TSTAMP_MAX);
+    if (l.n_entries > 0 && reach >= c->reach) {
         c->folder = folder.cluster_id;
+        c->reach = reach;
+    }
 out:
     return st;
 }
@@ -232,6 +284,8 @@ enum status database_folder_choose(struct backup_folder *io_own,
                       destination_name(folder.destination), search->name);
         return err_hint(err, "Select one by its id: WITH (cluster = 'ID').");
     }
+    if (search->out_offered != NULL && c.reach < 0 && c.n_candidates > 0)
+        *search->out_offered = unite_candidates(&c);
     io_own->cluster_id = c.folder;
 out:
     return st;

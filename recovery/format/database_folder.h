@@ -41,6 +41,9 @@ struct database_search {
     tstamp t;            /* or BACKUP_NEWEST */
     bool or_cluster;     /* the backups of a whole cluster will do as well */
     struct folder_doubt *out_doubt; /* may be NULL */
+    /* May be NULL. If no folder covers `t`, it gets the intervals of all that were candidates, of
+     * the chosen one's cluster. It is left alone otherwise. */
+    struct backup_listing *out_offered;
 };
 
 /* Changes this cluster's folder to the one with the newest backup of the database, or with one that

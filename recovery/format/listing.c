@@ -255,8 +255,8 @@ struct backup_listing backup_listing_sound(const struct backup_listing *l, struc
     return sound;
 }
 
-/* Names the intervals nearest to t, since an error has room for only a few. */
-static enum status describe_intervals(const struct backup_listing *l, tstamp t, struct err *err)
+/* An error has room for only a few. */
+enum status backup_describe_intervals(const struct backup_listing *l, tstamp t, struct err *err)
 {
     char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
     struct buf text = {0};
@@ -346,7 +346,7 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
     if (listing->n_intervals == 0) {
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "destination \"%s\" holds no restorable backup", listing->destination);
-        (void)describe_intervals(listing, t, err);
+        (void)backup_describe_intervals(listing, t, err);
         return ST_REJECT;
     }
     c.to = t == BACKUP_NEWEST ? listing->intervals[listing->n_intervals - 1].to
@@ -364,7 +364,7 @@ enum status backup_chain_at(const struct backup_listing *listing, tstamp t, stru
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "no backup in destination \"%s\" covers %s", listing->destination,
                       backup_time_text(t, text));
-        (void)describe_intervals(listing, t, err);
+        (void)backup_describe_intervals(listing, t, err);
         return ST_REJECT;
     }
     *out = c;
@@ -405,7 +405,7 @@ enum status backup_chain_between(const struct backup_listing *listing, tstamp fr
         (void)err_set(err, ST_REJECT, SQLSTATE_INVALID_PARAMETER_VALUE,
                       "no incremental backup in destination \"%s\" holds the changes after %s",
                       listing->destination, backup_time_text(reached, text));
-        (void)describe_intervals(listing, reached, err);
+        (void)backup_describe_intervals(listing, reached, err);
         return ST_REJECT;
     }
     *out = c;

@@ -73,6 +73,8 @@ struct backup_chain {
     tstamp from, to; /* as requested, BACKUP_NEWEST resolved; `from` is 0 for a state */
 };
 
+/* Gives the error a detail that names the intervals nearest to t. Returns the error's status. */
+enum status backup_describe_intervals(const struct backup_listing *l, tstamp t, struct err *err);
 /* XX001 if an incremental backup begins after `reached`, which proves that one is missing. */
 enum status backup_check_no_gap(const struct backup_listing *listing, tstamp reached,
                                 struct err *err) MRD_CHECKED;

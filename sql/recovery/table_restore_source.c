@@ -64,8 +64,9 @@ static struct database_search search_of(const struct planning *p, const struct a
 }
 
 /* By default this cluster's backups, or else those of the only other cluster. If `former` is not
- * NULL, that cluster stands in for this one. */
-static enum status choose_folder(struct planning *p, const char *former, struct err *err)
+ * NULL, that cluster stands in for this one. out_offered is that of struct database_search. */
+static enum status choose_folder(struct planning *p, const char *former,
+                                 struct backup_listing *out_offered, struct err *err)
 {
     struct restore_spec *r = &p->request;
     const struct ancestry ancestry = ancestry_of(p);
@@ -82,6 +83,7 @@ static enum status choose_folder(struct planning *p, const char *former, struct 
         TRY(restore_require_keys(&own, err));
     source = own;
     search.out_doubt = &p->doubt;
+    search.out_offered = out_offered;
     search.cluster = former != NULL ? former : search.cluster;
     source.cluster_id = former != NULL ? former : own.cluster_id;
     if (r->latest) /* only a lost cluster has salvaged versions */
@@ -336,10 +338,14 @@ out:
 static enum status open_backups(struct planning *p, const char *former, struct err *err)
 {
     struct restore_spec *r = &p->request;
+    struct backup_listing offered = {0};
     enum status st;
 
-    TRY(choose_folder(p, former, err));
-    TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
+    TRY(choose_folder(p, former, &offered, err));
+    st = table_restore_open_source(p->s->db, r, &p->how, &p->source, err);
+    if (st == ST_REJECT && offered.n_intervals > 0) /* the error knows of only one folder */
+        st = backup_describe_intervals(&offered, r->ts, err);
+    TRY(st);
     if (!r->same_cluster && p->s->db->restore != NULL)
         TRY(inherit_ids(p, err));
     if (p->limited && !r->same_cluster)
@@ -450,7 +456,7 @@ static enum status find_last_shared_time(struct planning *p, const struct restor
     struct backup_folder folder;
     tstamp last = 0;
     struct err why;
-    enum status st = choose_folder(p, own->source, &why);
+    enum status st = choose_folder(p, own->source, NULL, &why);
 
     if (st == ST_OK)
         st = backups_own_folder(p->s->db->opts.backups, request.destination, p->how.cancel, &p->mem,
