@@ -286,6 +286,31 @@ static enum status take_incremental(struct scheduler *s, tstamp from, struct err
     return st;
 }
 
+/* A manual full backup leaves a gap before it, unless a schedule runs. Closes the gaps before
+ * `until`, the newest first, as far back as the history and sound backups reach. */
+static enum status close_gaps(struct scheduler *s, const struct backup_listing *listing,
+                              tstamp until, struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (size_t i = listing->n_intervals - 1; i > 0; i--) {
+        struct backup_run_options o = {
+            .folder = &s->folder, .task = s->task, .to = listing->intervals[i].from};
+        const struct backup_base base = {listing->intervals[i - 1].to, .avoids_damage = true};
+        struct backup_listing unused;
+
+        if (o.to > until)
+            continue;
+        TRY(backup_run_plan(s->b, &s->folder, base, &s->mem, &unused, &o.from, err));
+        if (o.from != base.preferred)
+            break;
+        TRY(backup_run_once(s->b, &o, err));
+        audit_backup(s, false);
+    }
+out:
+    return st == ST_REJECT ? ST_OK : st;
+}
+
 /* BK11: the newest manifest does not prove that the key of the older ones is still there. So all
  * are read again whenever the key file has changed. */
 static enum status plan(struct scheduler *s, struct backup_listing *out_listing, tstamp *out_from,
@@ -328,6 +353,7 @@ static enum status tick(struct scheduler *s, struct err *err)
         return ST_OK;
     }
     if (from != s->state.backed_up_to) { /* it continues a backup that it did not take */
+        TRY(close_gaps(s, &listing, from, err));
         s->state.backed_up_to = s->changes.protect = from;
         TRY(save(s, err));
     }
