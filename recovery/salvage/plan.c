@@ -149,7 +149,9 @@ static const struct recover_table *lower_cut(struct planner *p, tstamp floor)
                 return t;
             if (ts == plan->survivors_cut || MUTATED(salvage_without_common_cut))
                 continue;
-            plan->survivors_cut = ts; /* G4 */
+            /* G4. The table sets no limit for the times before it existed. An earlier version of
+             * it is checked in its own turn. */
+            plan->survivors_cut = ts >= t->from ? ts : t->from - 1;
             plan->limit.node = limit.node;
             plan->limit.holding = limit.holding;
             plan->limit.table = t;

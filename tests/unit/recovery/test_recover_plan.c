@@ -247,6 +247,21 @@ static void the_tables_are_those_of_the_cut(void **state)
     assert_int_equal(plan.tables.items[3].fate, RECOVER_TOO_NEW);
 }
 
+static void a_stale_replica_does_not_limit_the_times_before_its_table_existed(void **state)
+{
+    (void)state;
+    add_table('c', 950, TSTAMP_MAX); /* an ALTER TABLE */
+    add_table('c', 900, 950);
+    hold(0, "a", "c", 0, 990);
+    hold(1, "a", "", 0, 400); /* it has missed the split, and nothing else has table c */
+    assert_plan(RECOVER_FULL, 899);
+    assert_pieces(&plan.pieces, "1:a-c@0-899");
+    assert_int_equal(plan.limit.node, 2);
+    assert_int_equal(plan.tables.items[2].fate, RECOVER_TOO_NEW);
+    lose("c");
+    assert_plan(RECOVER_FULL, 990);
+}
+
 static void interleaved_tables_are_given_up_together(void **state)
 {
     (void)state;
@@ -331,6 +346,7 @@ int main(void)
         TEST(missing_keys_need_a_backup_or_consent),
         TEST(dropped_keys_need_no_survivor_unless_the_cut_revives_them),
         TEST(the_tables_are_those_of_the_cut),
+        TEST(a_stale_replica_does_not_limit_the_times_before_its_table_existed),
         TEST(interleaved_tables_are_given_up_together),
         TEST(a_backup_is_continued_while_the_history_reaches_it),
         TEST(needless_and_hopeless_recoveries_are_refused),

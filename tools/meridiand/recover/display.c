@@ -107,7 +107,9 @@ static void print_limit(const struct recover_plan *plan)
     (void)printf("Limited by:  tablet %" PRIu64 " (%s%s) on node %" PRIu32 ", %s\n", h->tablet,
                  plan->limit.table != NULL ? "table " : "the catalog",
                  plan->limit.table != NULL ? plan->limit.table->name : "", plan->limit.node,
-                 h->safe < h->applied ? "where a transaction is in doubt" : "whose log ends there");
+                 h->safe < plan->survivors_cut ? "which is older than that table"
+                 : h->safe < h->applied        ? "where a transaction is in doubt"
+                                               : "whose log ends there");
     if (plan->limit.table == NULL || plan->newest - plan->cut < far_s * NS_PER_S)
         return;
     (void)fputs("             For a newer cut without that table, compare the plan with --lose",
