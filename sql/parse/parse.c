@@ -38,7 +38,13 @@ void parser_syntax_error(struct parser *p, const struct token *t)
                     (const char *)p->text.ptr + t->begin);
 }
 
-enum { DEFINITION_NESTING = 4 };
+/* A dump puts an expression that is at the limit into a few more parentheses. */
+int parser_initial_nesting(const struct token *first)
+{
+    enum { DEFINITION_NESTING = 4 };
+
+    return first->kind == TK_CREATE || first->kind == TK_ALTER ? -DEFINITION_NESTING : 0;
+}
 
 void parser_check_nesting(struct parser *p, const struct token *t, int *nesting)
 {
@@ -209,8 +215,7 @@ static enum status parse_one(struct parser *p, struct lexer *lx, void *machine,
         if (n == 0) {
             *out_first = t;
             p->begin = t.begin;
-            /* A dump puts an expression that is at the limit into a few more parentheses. */
-            nesting = t.kind == TK_CREATE || t.kind == TK_ALTER ? -DEFINITION_NESTING : 0;
+            nesting = parser_initial_nesting(&t);
         }
         *out_last = t;
         parser_check_nesting(p, &t, &nesting);

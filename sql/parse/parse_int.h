@@ -40,6 +40,8 @@ void sql_grammarFree(void *machine, void (*release)(void *));
 
 /* Counts open brackets in *nesting, to bound the grammar's stack before any node is built. */
 void parser_check_nesting(struct parser *p, const struct token *t, int *nesting);
+/* Returns where that count starts for a statement. */
+int parser_initial_nesting(const struct token *first);
 
 /* Keeps the first error. */
 void parser_fail(struct parser *p, const char *sqlstate, int pos, const char *fmt, ...)

@@ -109,7 +109,7 @@ enum status words_read(struct words *w, struct lexer *lx, struct token first,
 {
     struct parser *p = w->p;
     struct token t = first;
-    int nesting = 0;
+    int nesting = parser_initial_nesting(&first);
     enum status st = ST_OK;
 
     while (t.kind != 0 && t.kind != LEX_SEMICOLON) {

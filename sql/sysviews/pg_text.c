@@ -68,17 +68,24 @@ static void respell_for_dump(const struct pg_text_source *from, const struct tab
         citext_respell(uses.citext, false);
 }
 
+/* An expression gains levels when it is stored, as a policy's does by the query around it. */
+static bool is_too_deep(const char *text, bool is_query, struct arena *mem)
+{
+    struct stmt_list list;
+    struct expr *e;
+    struct err why;
+
+    if ((is_query ? sql_parse(bytes_str(text), mem, &list, &why)
+                  : sql_parse_expr(bytes_str(text), mem, &e, &why)) != ST_OK)
+        return strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
+    return !is_query && e->depth > SQL_NESTING_MAX / 2;
+}
+
 bool pg_text_is_unloadable(const char *text, const char *kept, bool is_query, struct arena *mem)
 {
     enum { GROWTH_MAX = 16, SLACK_BYTES = 64 * 1024 };
     const struct arena_mark mark = arena_mark(mem);
-    struct stmt_list list;
-    struct expr *e;
-    struct err why;
-    bool is = strlen(text) >= 2 * SQL_NESTING_MAX &&
-              (is_query ? sql_parse(bytes_str(text), mem, &list, &why)
-                        : sql_parse_expr(bytes_str(text), mem, &e, &why)) != ST_OK &&
-              strcmp(why.sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0;
+    bool is = strlen(text) >= 2 * SQL_NESTING_MAX && is_too_deep(text, is_query, mem);
 
     arena_cut(mem, &mark);
     return is || strlen(text) > GROWTH_MAX * strlen(kept) + SLACK_BYTES;
