@@ -634,36 +634,55 @@ static void add_keys_to_ancestors(struct search *s, const struct table *partitio
     }
 }
 
+static const struct object *publication_today(const struct search *s, const struct object *was)
+{
+    const struct object *same = s->r->same_cluster ? catalog_object_by_id(s->now, was->id) : NULL;
+    size_t n;
+    const struct object *const *all = catalog_publications(s->now, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (same != NULL ? all[i]->id == was->id : strcmp(was->name, all[i]->name) == 0)
+            return all[i];
+    }
+    return NULL;
+}
+
+static void add_membership(struct search *s, const struct object *was, const struct object *member)
+{
+    /* In another cluster, or in a restored database, all publications have other ids. */
+    const bool is_in_place = s->r->same_cluster && s->r->source_database == s->r->database;
+    const struct object *now = publication_today(s, was);
+    const char *why_lost = NULL;
+
+    if (now == NULL && !is_in_place)
+        return;
+    if (now == NULL)
+        why_lost = "that has been dropped";
+    else if (now->id != was->id &&
+             (is_in_place || !same_text(roles_name(s->then, NULL, was->owner),
+                                        roles_name(s->now, NULL, now->owner))))
+        why_lost = "that has been created anew";
+    add(s, (struct dependent){
+               .kind = why_lost != NULL ? DEPENDENT_LOST : DEPENDENT_MEMBERSHIP,
+               .why_lost = why_lost,
+               .object = was,
+               .now = now,
+               .item = member,
+               .renamed.name = arena_strdup(s->mem, (now != NULL ? now : was)->name),
+               .shown = arena_printf(s->mem, "the membership of %s in publication %s",
+                                     member->table != NULL ? shown(s, member) : "the schema",
+                                     was->name)});
+}
+
 /* Publications list their members by id, and so are not among the references. */
 static void add_memberships(struct search *s, const struct object *member)
 {
-    size_t n, n_now;
+    size_t n;
     const struct object *const *all = catalog_publications(s->then, &n);
-    const struct object *const *now = catalog_publications(s->now, &n_now);
 
     for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; publication_lists(all[i]->publication, member->id) && k < n_now; k++) {
-            /* In another cluster, or in a restored database, all publications have other ids. */
-            bool is_new = now[k]->id != all[i]->id &&
-                          ((s->r->same_cluster && s->r->source_database == s->r->database) ||
-                           !same_text(roles_name(s->then, NULL, all[i]->owner),
-                                      roles_name(s->now, NULL, now[k]->owner)));
-
-            if (s->r->same_cluster && catalog_object_by_id(s->now, all[i]->id) != NULL
-                    ? now[k]->id != all[i]->id
-                    : strcmp(all[i]->name, now[k]->name) != 0)
-                continue;
-            add(s, (struct dependent){.kind = is_new ? DEPENDENT_LOST : DEPENDENT_MEMBERSHIP,
-                                      .why_lost = is_new ? "that has been created anew" : NULL,
-                                      .object = all[i],
-                                      .now = now[k],
-                                      .item = member,
-                                      .renamed.name = arena_strdup(s->mem, now[k]->name),
-                                      .shown = arena_printf(
-                                          s->mem, "the membership of %s in publication %s",
-                                          member->table != NULL ? shown(s, member) : "the schema",
-                                          all[i]->name)});
-        }
+        if (publication_lists(all[i]->publication, member->id))
+            add_membership(s, all[i], member);
     }
 }
 
