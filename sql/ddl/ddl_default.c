@@ -76,8 +76,8 @@ const struct acl *ddl_new_acl(struct change *c, enum object_kind kind, uint32_t 
         all = find(c, c->owner, rights_default_kind(i)->letter, 0);
         here = schema == 0 ? NULL : find(c, c->owner, rights_default_kind(i)->letter, schema);
     }
-    /* A restored table gets the privileges that it had, and no others. */
-    if ((all == NULL && here == NULL) ||
+    /* A restored object gets the privileges that it had, and no others. */
+    if ((all == NULL && here == NULL) || c->env->guard != NULL ||
         (schema != 0 && is_staging_name(catalog_schema_name(c->catalog, schema))))
         return NULL;
     first = all != NULL ? *all->acl : plain(c, kind, c->owner);

@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/function.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
@@ -15,7 +16,7 @@
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
-#include "sql/recovery/table_restore.h"
+#include "sql/recovery/table_restore_late.h"
 
 enum { ROUNDS = PARTITION_LEVELS_MAX + 1, TURNS = 2 * ROUNDS + 1 }; /* see round_of(), turn_of() */
 
@@ -25,6 +26,7 @@ struct published {
     struct new_name *names; /* in run->mem; only those that differ from the source's */
     size_t n_names;
     struct catalog *then; /* run->then with them, once all have moved; a reference */
+    bool *is_late;        /* for each object of `then`: it has yet to be created */
 };
 
 struct move {
@@ -414,12 +416,15 @@ static int round_of(const struct catalog *then, const struct dependent *d)
 }
 
 /* Other parts may name an index, and an attached partition keeps only the inherited indexes and
- * defaults that its table has by then. */
-static int turn_of(const struct catalog *then, const struct dependent *d)
+ * defaults that its table has by then. Late objects precede turn ROUNDS. */
+static int turn_of(const struct published *p, const struct dependent *d)
 {
-    if (d->kind == DEPENDENT_INDEX)
-        return round_of(then, d);
-    return d->kind == DEPENDENT_DEFAULT ? ROUNDS : ROUNDS + 1 + round_of(then, d);
+    if (d->kind == DEPENDENT_INDEX &&
+        !restore_needs_late(p->then, d->object,
+                            refs_of_part(refs_of(p->then, d->object), PART_INDEX, d->at),
+                            p->is_late))
+        return round_of(p->then, d);
+    return d->kind == DEPENDENT_DEFAULT ? ROUNDS : ROUNDS + 1 + round_of(p->then, d);
 }
 
 static bool references_above(const struct catalog *then, const struct table *t,
@@ -458,7 +463,59 @@ out:
     return st;
 }
 
-static enum status add_dependents(const struct published *p, struct err *err)
+static enum status add_late_object(const struct published *p, const struct object *o,
+                                   struct err *err)
+{
+    struct restore_run *run = p->run;
+    const struct dependent d = {.shown = arena_printf(&run->mem, "%s %s", object_noun(o),
+                                                      names_show_full(p->then, o, &run->mem))};
+    enum status st;
+
+    TRY(restore_sql(run, "SAVEPOINT dependent", err));
+    st = end_attempt(run, restore_create_late(run, p->then, o, err), &d, "is not restored", err);
+out:
+    return st;
+}
+
+/* Each object follows those that it needs. In a cycle, one is tried all the same. */
+static enum status add_late_objects(const struct published *p, struct err *err)
+{
+    const struct catalog *then = p->then;
+    bool *waits = ARENA_COPY(&p->run->mem, p->is_late, then->n_objects, 1);
+    enum status st = ST_OK;
+
+    for (bool is_stuck = false, any_waits = true; any_waits;) {
+        bool has_added = any_waits = false;
+
+        for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+            if (waits[o - then->objects] &&
+                (is_stuck || !restore_needs_late(then, o, refs_of(then, o), waits))) {
+                TRY(add_late_object(p, o, err));
+                waits[o - then->objects] = is_stuck = false;
+                has_added = true;
+            }
+            any_waits |= waits[o - then->objects];
+        }
+        is_stuck = !has_added;
+    }
+out:
+    return st;
+}
+
+/* Returns the late objects that the staging area has not had. */
+static bool *find_late_objects(const struct published *p)
+{
+    struct restore_run *run = p->run;
+    bool *is_late = restore_late_objects(run, p->then, NULL);
+
+    for (size_t i = 0; i < p->then->n_objects; i++)
+        is_late[i] =
+            is_late[i] && run->omitted[catalog_object_by_id(run->named, p->then->objects[i].id) -
+                                       run->named->objects];
+    return is_late;
+}
+
+static enum status add_dependents(struct published *p, struct err *err)
 {
     struct restore_run *run = p->run;
     struct catalog *now = NULL;
@@ -470,9 +527,12 @@ static enum status add_dependents(const struct published *p, struct err *err)
     now = catalog_ref(run->session->catalog); /* the list points into it */
     all = restore_find_dependents(&run->request, p->then, now, &run->mem);
     is_added = arena_zalloc(&run->mem, all.n + 1);
+    p->is_late = find_late_objects(p);
     for (int turn = 0; turn < TURNS; turn++) {
+        if (turn == ROUNDS)
+            TRY(add_late_objects(p, err));
         for (size_t i = 0; i < all.n; i++) {
-            if (turn_of(p->then, &all.items[i]) == turn)
+            if (turn_of(p, &all.items[i]) == turn)
                 TRY(add_in_order(p, all, i, is_added, err));
         }
     }

@@ -14,6 +14,7 @@
 #include "sql/recovery/restore/missing_roles.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
+#include "sql/recovery/table_restore_late.h"
 
 static void add_statement(void *arg, const struct dump_statement *statement)
 {
@@ -149,7 +150,7 @@ enum status script_print(struct staged *g, struct err *err)
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
     o.arg = g;
-    run->omitted = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof *run->omitted);
+    run->omitted = restore_late_objects(run, run->named, g->today);
     g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     for (size_t i = 0; i < run->named->n_objects; i++)
         g->omitted_indexes[i] = restore_skipped_indexes(r, run->named->objects[i].table);

@@ -570,7 +570,7 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
-/* Objects are created before the parts of tables in use, so those that name the index are lost. */
+/* Rows are loaded before the index comes back, so a relation with rows that names it is lost. */
 static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix)
 {
     size_t first = s->found.n;
@@ -580,7 +580,7 @@ static void add_index_referrers(struct search *s, const struct table *t, const s
             add_referrer(s, l);
     }
     for (struct dependent *d = s->found.items + first; d < s->found.items + s->found.n; d++) {
-        if (d->kind != DEPENDENT_OBJECT)
+        if (d->kind != DEPENDENT_OBJECT || d->object->table == NULL)
             continue;
         d->kind = DEPENDENT_LOST;
         d->why_lost = arena_printf(s->mem, "it names index %s, which comes back last", ix->name);
