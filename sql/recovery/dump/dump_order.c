@@ -527,10 +527,15 @@ size_t dump_order_indexes(const struct dumper *d, const struct table *t,
 {
     const struct table *parent = partition_parent(d->catalog, t);
     const struct index *above[CATALOG_INDEXES_MAX];
-    size_t n_above = parent != NULL ? dump_order_indexes(d, parent, above) : 0, n = 0;
+    size_t n_above = parent != NULL ? dump_order_indexes(d, parent, above) : 0, n_early = 0, n = 0;
 
     append_index(out, &n, table_primary_key(t)); /* it becomes the first, even if it is not now */
     append_index(out, &n, table_has_row_id(t) ? NULL : &t->indexes[0]);
+    for (size_t i = 0; !d->o->states_attached_indexes && i < n_above; i++) {
+        if (partition_index_is_valid(d->catalog, parent, above[i])) /* others follow ATTACH */
+            above[n_early++] = above[i];
+    }
+    n_above = d->o->states_attached_indexes ? n_above : n_early;
     for (size_t i = 0; i < n_above; i++)
         append_index(out, &n, dump_is_key(parent, above[i]) ? partition_index(t, above[i]) : NULL);
     for (size_t i = 0; i < n_above; i++)

@@ -82,12 +82,13 @@ bool dump_index_is_built(const struct catalog *c, const struct table *t, const s
     return ix->state == INDEX_PUBLIC;
 }
 
-/* An index ON ONLY a partitioned table is unfinished while a partition lacks it. Except in a
- * restore, ATTACH would give it to that partition, whose rows may violate it. */
-static bool is_finished(const struct dumper *d, const struct table *t, const struct index *ix)
+/* Returns whether the current pass prints the index. Except in a restore, ATTACH would give an index
+ * ON ONLY a table to the partitions that lack it, whose rows may violate it. So it follows that. */
+static bool is_printed_now(const struct dumper *d, const struct table *t, const struct index *ix)
 {
-    return d->o->states_attached_indexes ? dump_index_is_built(d->catalog, t, ix)
-                                         : partition_index_is_valid(d->catalog, t, ix);
+    bool is_early = d->o->states_attached_indexes || partition_index_is_valid(d->catalog, t, ix);
+
+    return is_early != d->prints_unattached && dump_index_is_built(d->catalog, t, ix);
 }
 
 /* CREATE TABLE */
@@ -183,7 +184,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = 0; i < n; i++) {
         const struct index *ix = ordered[i];
 
-        if (!is_finished(d, t, ix) || !dump_is_key(t, ix) ||
+        if (!is_printed_now(d, t, ix) || !dump_is_key(t, ix) ||
             is_appended_later(d, o, last_column_of(ix)))
             continue;
         begin_element(out);
@@ -354,7 +355,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     put_column(d, &sql, o, i);
     dump_emit_buf(d, &sql);
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (is_finished(d, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
+        if (is_printed_now(d, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
                       dump_ident(ix->name, d->mem), pg_key_text_with_options(&d->text, t, ix));
     }
@@ -506,7 +507,7 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     uint64_t *printed = &d->indexes[dump_index_of(d, table)];
     struct buf sql = {0};
 
-    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_finished(d, t, ix) ||
+    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_printed_now(d, t, ix) ||
         dump_is_key(t, ix) || (*printed >> at & 1) != 0)
         return;
     *printed |= UINT64_C(1) << at;
@@ -552,8 +553,12 @@ static void put_indexes(const struct dumper *d, const struct object *o)
         const struct index *ix = ordered[i];
         const char *text = dump_comment(d, t->id, arena_printf(d->mem, COMMENT_OF_INDEX, ix->id));
 
-        if (!is_finished(d, t, ix))
+        if (!is_printed_now(d, t, ix))
             continue;
+        if (dump_is_key(t, ix) && d->prints_unattached)
+            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE ONLY %s ADD CONSTRAINT %s %s",
+                      dump_name(d, o), dump_ident(ix->name, d->mem),
+                      pg_key_text_with_options(&d->text, t, ix));
         if (dump_is_key(t, ix))
             dump_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
@@ -579,7 +584,8 @@ static void put_placement(const struct dumper *d, const struct object *o)
         const struct place place = {.table = t, .index = ix};
 
         own = place_own(d->catalog, &place);
-        if (own != NULL && is_finished(d, t, ix) && !place_drops_residency(d->catalog, &place, own))
+        if (own != NULL && is_printed_now(d, t, ix) &&
+            !place_drops_residency(d->catalog, &place, own))
             emit_for_index(d, o, ix,
                            arena_printf(d->mem, "ALTER INDEX %s SET PLACEMENT (%s)",
                                         names_show_index(t, ix, d->mem),
@@ -624,7 +630,7 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
     if (t->replica_identity == REPLICA_INDEX)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
                   dump_name(d, o),
-                  ix != NULL && is_finished(d, t, ix) ? dump_ident(ix->name, d->mem) : "NULL");
+                  ix != NULL && is_printed_now(d, t, ix) ? dump_ident(ix->name, d->mem) : "NULL");
     else if (t->replica_identity != REPLICA_DEFAULT)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
@@ -713,28 +719,57 @@ size_t dump_attached_indexes(const struct table *parent, const struct table *par
     return n;
 }
 
-/* The partition has its indexes and checks by now, so they keep their names. */
-void dump_attach(const struct dumper *d, const struct object *o)
+static void attach_indexes(const struct dumper *d, const struct object *o)
 {
+    const struct object *parent = catalog_object_by_id(d->catalog, o->table->partition_of);
     const struct index *above[CATALOG_INDEXES_MAX];
-    const struct object *parent;
-    size_t n;
+    size_t n = dump_attached_indexes(parent->table, o->table, above);
 
-    if (o->table == NULL || !dump_is_attached(d, o->table))
-        return;
-    parent = catalog_object_by_id(d->catalog, o->table->partition_of);
-    dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s", dump_name(d, parent),
-              dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
-    n = d->o->states_attached_indexes ? dump_attached_indexes(parent->table, o->table, above) : 0;
     for (size_t i = 0; i < n; i++) {
         const struct index *own = partition_index(o->table, above[i]);
 
-        if (is_finished(d, parent->table, above[i]))
+        if (is_printed_now(d, parent->table, above[i]))
             emit_for_index(d, parent, above[i],
                            arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
                                         names_show_index(parent->table, above[i], d->mem),
                                         names_show_index(o->table, own, d->mem)));
     }
+}
+
+/* The partition has its indexes and checks by now, so they keep their names. */
+void dump_attach(const struct dumper *d, const struct object *o)
+{
+    if (o->table == NULL || !dump_is_attached(d, o->table))
+        return;
+    dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
+              dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
+              dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
+    if (d->o->states_attached_indexes)
+        attach_indexes(d, o);
+}
+
+static struct dumper for_unattached(const struct dumper *d)
+{
+    struct dumper copy = *d;
+
+    copy.prints_unattached = true;
+    return copy;
+}
+
+void dump_unattached_indexes(const struct dumper *d, const struct object *o)
+{
+    const struct dumper late = for_unattached(d);
+
+    if (o->table != NULL && o->table->partitioning != NULL)
+        put_indexes(&late, o);
+}
+
+void dump_index_attachments(const struct dumper *d, const struct object *o)
+{
+    const struct dumper late = for_unattached(d);
+
+    if (o->table != NULL && dump_is_attached(d, o->table))
+        attach_indexes(&late, o);
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)
