@@ -5,6 +5,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/routine.h"
 #include "sql/bind/triggers.h"
 #include "sql/bind/variables.h"
 #include "sql/catalog/partition.h"
@@ -165,6 +166,9 @@ static enum status check_references(const struct condition *c, const struct trig
         return refuse_reference("INSERT trigger's WHEN condition cannot reference OLD values", err);
     if (c->fresh->asked && (t->events & TRIGGER_DELETE) != 0)
         return refuse_reference("DELETE trigger's WHEN condition cannot reference NEW values", err);
+    /* A condition on NEW.* may be older than the column, and a dump or restore must keep it. */
+    if (!routine_bodies_are_checked(c->b.opts->env))
+        return ST_OK;
     for (size_t i = 0; t->timing == TRIGGER_BEFORE && i < c->table->n_columns; i++) {
         if (c->fresh->want[i] && c->table->columns[i].generated_sql != NULL)
             return refuse_reference(

@@ -192,6 +192,19 @@ out:
     return st;
 }
 
+/* Casts that do nothing leave a plain column, which cannot keep a COLLATE below them. */
+static const struct qual_name *written_collation(const struct index_column *part,
+                                                 const struct column *column)
+{
+    const struct expr *e = part->expr;
+
+    if (part->collation != NULL || column->computed_sql != NULL)
+        return part->collation;
+    while (e->kind == EXPR_CAST)
+        e = e->cast.arg;
+    return e->kind == EXPR_COLLATE ? &e->collate.collation : NULL;
+}
+
 enum status ddl_collate_new_index(struct change *c, const struct create_index_stmt *s,
                                   const struct table *t, struct index *io, struct err *err)
 {
@@ -201,12 +214,13 @@ enum status ddl_collate_new_index(struct change *c, const struct create_index_st
     for (size_t i = 0; i < io->n_parts; i++) {
         const struct index_column *part = &s->columns[i];
         const struct column *column = &t->columns[io->parts[i].column];
+        const struct qual_name *name = written_collation(part, column);
         uint32_t collation = column->collation;
 
         /* Release 0.2.0 ignored COLLATE on other types, and its dumps must load. */
         if (type_is_collatable(column->type) || ddl_checks_bodies(c))
-            TRY(ddl_collate(c, column->type, part->collation, &collation, err));
-        if (part->collation != NULL)
+            TRY(ddl_collate(c, column->type, name, &collation, err));
+        if (name != NULL)
             written->declared[i] = collation;
         if (part->opclass != NULL && strstr(part->opclass, "_pattern_") != NULL)
             written->by_bytes |= UINT32_C(1) << i;

@@ -40,6 +40,25 @@ static const char *free_name(const struct work *w)
     return name;
 }
 
+static void note_routine(void *found, const struct bx *e, unsigned level)
+{
+    (void)level;
+    *(bool *)found |= e->kind == BX_FUNC && e->func.func->routine != NULL;
+}
+
+/* A dump itself marks a check as NOT VALID if its functions cannot run during the load, because a
+ * domain in an array cannot be validated. So the load cannot tell whether it was valid. */
+static void warn_in_load(const struct work *w, const char *name, const struct bx *check)
+{
+    bool calls_function = false;
+
+    bx_walk(check, note_routine, &calls_function);
+    if (calls_function && !ddl_checks_bodies(w->c) && dump_is_reading(w->c->env->env))
+        ddl_notice(w->c->env, SQLSTATE_WARNING, "WARNING",
+                   "check constraint \"%s\" is restored as NOT VALID in domain \"%s\"", name,
+                   w->name);
+}
+
 static enum status add_check(struct work *w, const char *name, struct expr *e, bool not_valid,
                              struct err *err)
 {
@@ -63,6 +82,8 @@ static enum status add_check(struct work *w, const char *name, struct expr *e, b
     w->checks[w->d.n_checks] = (struct domain_check){.name = name != NULL ? name : free_name(w),
                                                      .sql = deparse_expr(copy, w->c->mem),
                                                      .not_valid = not_valid};
+    if (not_valid)
+        warn_in_load(w, w->checks[w->d.n_checks].name, bound);
     w->d.n_checks++;
 out:
     return st;

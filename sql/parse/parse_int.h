@@ -371,10 +371,13 @@ struct sequence_option sequence_name(struct parser *p, struct token t, struct to
                                      struct qual_name name);
 /* One that ALTER COLUMN ... SET may have: 42601. */
 struct sequence_option identity_option(struct parser *p, struct sequence_option o);
-/* An option that is ours alone, and no keyword. */
 /* SECURITY LABEL FOR meridian ON SEQUENCE, as the ALTER SEQUENCE that it stands for. */
 struct stmt *sequence_label_new(struct parser *p, struct token word, struct token provider,
                                 struct qual_name name, struct token label);
+/* The label of another object, as the DO that it stands for. `words` follow the object's kind. */
+struct stmt *block_label_new(struct parser *p, struct token word, struct token provider,
+                             struct token_list words);
+/* An option that is ours alone, and no keyword. */
 struct sequence_option sequence_own_word(struct parser *p, struct token t);
 /* CREATE RECURSIVE VIEW: WITH RECURSIVE name (columns) AS (select) SELECT columns FROM name */
 struct select_stmt *view_recursion(struct parser *p, struct qual_name name,

@@ -1,6 +1,7 @@
 /* Options of sequences, and of the identity columns that have one. */
 #include <string.h>
 
+#include "lemon/parse.h"
 #include "sql/parse/parse_int.h"
 #include "sql/parse/sequence_label.h"
 
@@ -55,15 +56,33 @@ struct sequence_options sequence_add(struct parser *p, struct sequence_options l
     return l;
 }
 
+static void check_provider(struct parser *p, struct token word, struct token provider)
+{
+    if (strcmp(word.str, "label") != 0)
+        parser_syntax_error(p, &word);
+    if (strcmp(provider.str, SEQUENCE_LABEL_PROVIDER) != 0)
+        parser_syntax_error(p, &provider);
+}
+
+struct stmt *block_label_new(struct parser *p, struct token word, struct token provider,
+                             struct token_list words)
+{
+    struct call_stmt *call = arena_zalloc(p->mem, sizeof *call);
+    const struct token *label = &words.items[words.n - 1];
+
+    check_provider(p, word, provider);
+    if (words.n < 3 || label[-1].kind != TK_IS || label->kind != TK_SCONST)
+        parser_syntax_error(p, label);
+    call->body = label->str;
+    return stmt_new(p, STMT_CALL, call);
+}
+
 struct stmt *sequence_label_new(struct parser *p, struct token word, struct token provider,
                                 struct qual_name name, struct token label)
 {
     struct sequence_stmt *s = arena_zalloc(p->mem, sizeof *s);
 
-    if (strcmp(word.str, "label") != 0)
-        parser_syntax_error(p, &word);
-    if (strcmp(provider.str, SEQUENCE_LABEL_PROVIDER) != 0)
-        parser_syntax_error(p, &provider);
+    check_provider(p, word, provider);
     if (strcmp(label.str, SEQUENCE_LABEL_REVERSED) != 0)
         parser_fail(p, SQLSTATE_INVALID_PARAMETER_VALUE, label.pos,
                     "the label of a sequence must be '" SEQUENCE_LABEL_REVERSED "'");

@@ -11,6 +11,7 @@
 #include "sql/catalog/table_job.h"
 #include "sql/catalog/trigger.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_loading.h"
 #include "sql/sysviews/pg_membership.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/pg_recursion.h"
@@ -166,6 +167,34 @@ static void put_owner(struct virtual_rows *out, const struct object *o, const st
         put(out, part, owner, NORMAL);
 }
 
+/* Does the table need `target` for the index that `r` belongs to, because it is created with that? */
+static bool table_needs(const struct virtual_source *from, const struct table *t,
+                        const struct ref *r, const struct object *target)
+{
+    struct uses awaited;
+    bool needs;
+
+    if (r->part != PART_INDEX || r->id == t->id ||
+        !pg_creates_index(from->catalog, from->env, t, &t->indexes[r->at]))
+        return false;
+    awaited = pg_index_awaits(from->catalog, from->env, t, &t->indexes[r->at]);
+    needs = target == NULL || !uses_has(&awaited, target->id);
+    uses_fini(&awaited);
+    return needs;
+}
+
+/* An index that a label creates exists once the objects do that it awaits. */
+static void put_awaited(const struct virtual_source *from, struct virtual_rows *out,
+                        struct pg_place part, const struct table *t, const struct index *ix)
+{
+    struct uses awaited = pg_index_awaits(from->catalog, from->env, t, ix);
+
+    for (size_t i = 0; i < awaited.n; i++)
+        put(out, part,
+            object_address(catalog_object_by_id(from->catalog, (uint32_t)awaited.rows[i])), NORMAL);
+    uses_fini(&awaited);
+}
+
 static void put_references(const struct virtual_source *from, struct virtual_rows *out,
                            const struct object *o)
 {
@@ -187,12 +216,13 @@ static void put_references(const struct virtual_source *from, struct virtual_row
         if (pg_needs_index_early(c, from->env, o, r) ||
             (is_dump && r->form == REF_OID && target != NULL && target->composite != NULL))
             on = type_address(object_type(target));
+        if (ref_index(c, o, r) != NULL && pg_needs_index_early(c, from->env, o, r))
+            put_awaited(from, out, part, target->table, ref_index(c, o, r));
         if (r->strength == REF_OWNER) {
             put_owner(out, o, r, part, on);
         } else if (on.position != 0 || !is_redundant(c, o, all, r, on)) {
             put(out, part, on, NORMAL);
-            if (r->part == PART_INDEX &&
-                pg_creates_index(c, from->env, o->table, &o->table->indexes[r->at]))
+            if (table_needs(from, o->table, r, target))
                 put(out, relation(o->id), on, NORMAL);
         }
     }

@@ -10,6 +10,7 @@
 #include "sql/parse/find_word.h"
 #include "sql/parse/lex.h"
 #include "sql/parse/parse.h"
+#include "sql/sysviews/pg_int.h"
 
 /* Checks */
 
@@ -266,6 +267,49 @@ bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t 
     leads_back = uses_has(&needed, t->id);
     uses_fini(&needed);
     return leads_back;
+}
+
+/* pg_dump can add defaults and constraints later, so those do not count. */
+static bool needs_table(const struct catalog *c, const struct object *first, uint32_t table)
+{
+    struct uses needed = {.lists = true};
+    bool needs;
+
+    uses_add(&needed, first->id);
+    for (size_t i = 0; i < needed.n; i++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)needed.rows[i]);
+        const struct refs all = refs_of(c, o);
+
+        for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+            if (o->sequence == NULL &&
+                (o->table == NULL || (r->part != PART_DEFAULT && r->part != PART_CONSTRAINT)))
+                add_targets(c, o, (struct refs){r, 1}, &needed);
+        }
+    }
+    needs = uses_has(&needed, table);
+    uses_fini(&needed);
+    return needs;
+}
+
+struct uses pg_index_awaits(const struct catalog *c, const struct func_env *env,
+                            const struct table *t, const struct index *ix)
+{
+    const struct object *table = catalog_object_by_id(c, t->id);
+    struct uses used = {.lists = true}, awaited = {.lists = true};
+
+    if (ix == t->indexes || ix->state != INDEX_PUBLIC || !dump_is_reading(env))
+        return awaited;
+    add_targets(c, table, refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - t->indexes)),
+                &used);
+    for (size_t i = 0; i < used.n; i++) {
+        if (needs_table(c, catalog_object_by_id(c, (uint32_t)used.rows[i]), t->id))
+            uses_add(&awaited, used.rows[i]);
+    }
+    uses_fini(&used);
+    if (awaited.n == 0 || pg_creates_index(c, env, t, ix))
+        return awaited;
+    uses_fini(&awaited);
+    return (struct uses){.lists = true};
 }
 
 /* Keys */

@@ -8,6 +8,7 @@
 #define MRD_SQL_SYSVIEWS_PG_LOADING_H
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/uses.h"
 #include "sql/types/env.h"
 
 /* What a dump spends on analyzing one definition. A few short definitions can
@@ -35,6 +36,11 @@ bool pg_dump_cannot_backfill(const struct catalog *c, const struct func_env *env
 
 /* Returns whether index `at` uses another object that needs the table, at any depth. */
 bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t at);
+
+/* If a dump creates the index before the rows, returns the objects that it uses and that need its
+ * table first. A label then creates it (pg_labels.h). The caller frees the result. */
+struct uses pg_index_awaits(const struct catalog *c, const struct func_env *env,
+                            const struct table *t, const struct index *ix);
 
 /* Returns whether the query of `o` must be created before the rows, and so before the keys, because
  * a table needs `o` at any depth. Otherwise pg_dump moves `o` and its users after the keys. */

@@ -11,6 +11,7 @@
 #include "sql/parse/deparse.h"
 #include "sql/parse/index_options.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_labels.h"
 #include "sql/sysviews/pg_loading.h"
 #include "sql/types/array.h"
 #include "sql/types/interval.h"
@@ -54,9 +55,7 @@ static void finish(struct options *o, struct datum *cell)
     buf_fini(&o->items);
 }
 
-/* Returns the index's own policy, unless the table's residency overrides it. */
-static const char *index_policy(const struct catalog *c, const struct table *t,
-                                const struct index *ix)
+const char *pg_index_policy(const struct catalog *c, const struct table *t, const struct index *ix)
 {
     const struct place p = {.table = t, .index = ix};
     const char *policy = ix->primary ? NULL : place_own(c, &p);
@@ -97,7 +96,7 @@ static bool has_placed_parts(const struct catalog *c, const struct table *t)
     bool is_placed = place_rows(c, t) != NULL;
 
     for (size_t i = 0; !is_placed && i < t->n_indexes; i++)
-        is_placed = index_policy(c, t, &t->indexes[i]) != NULL;
+        is_placed = pg_index_policy(c, t, &t->indexes[i]) != NULL;
     return is_placed;
 }
 
@@ -143,7 +142,7 @@ bool pg_creates_key(const struct catalog *c, const struct func_env *env, const s
 static void put_index_setup(const struct pg_text_source *from, struct buf *out,
                             const struct table *t, const struct index *ix, const char *table)
 {
-    const char *policy = index_policy(from->catalog, t, ix);
+    const char *policy = pg_index_policy(from->catalog, t, ix);
 
     if (ix->constraint || ix == table_primary_key(t)) {
         buf_printf(out, "ALTER TABLE %s ADD CONSTRAINT ", table);
@@ -168,9 +167,12 @@ static void add_setup(struct options *o, const struct object *table)
     struct buf sql = {0};
 
     for (size_t i = pg_first_index(t); i < t->n_indexes; i++) {
-        if (t->indexes[i].state == INDEX_PUBLIC &&
+        struct uses awaited = pg_index_awaits(from->catalog, from->env, t, &t->indexes[i]);
+
+        if (t->indexes[i].state == INDEX_PUBLIC && awaited.n == 0 &&
             pg_creates_index(from->catalog, from->env, t, &t->indexes[i]))
             put_index_setup(from, &sql, t, &t->indexes[i], name);
+        uses_fini(&awaited);
     }
     for (size_t i = 0; rows != NULL && i < rows->n; i++)
         buf_printf(&sql, "ALTER TABLE %s SET PLACEMENT (%s) WHERE %s; ", name,

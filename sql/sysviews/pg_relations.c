@@ -14,6 +14,7 @@
 #include "sql/parse/sequence_label.h"
 #include "sql/services/stats/stats_cache.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_labels.h"
 #include "sql/sysviews/pg_partition.h"
 #include "sql/sysviews/pg_refresh.h"
 
@@ -568,22 +569,26 @@ static enum status fill_seclabels(const struct virtual_source *from, struct virt
                                   struct err *err)
 {
     const struct catalog *c = from->catalog;
+    const char **blocks = pg_dump_labels(&(struct pg_text_source){c, from->env, out->mem, false});
 
     (void)err;
     for (size_t i = 0; i < c->n_objects; i++) {
         const struct object *o = &c->objects[i];
         const char *label =
-            o->sequence != NULL && o->sequence->reversed ? SEQUENCE_LABEL_REVERSED : NULL;
+            o->sequence != NULL && o->sequence->reversed ? SEQUENCE_LABEL_REVERSED : blocks[i];
         struct datum *row;
 
         if (label == NULL)
             continue;
         row = PG_ROW(out, seclabels);
-        row[pg_seclabels_objoid].i = pg_oid(o->id);
-        row[pg_seclabels_classoid].i = PG_OID_CLASS;
+        row[pg_seclabels_objoid].i = object_is_type(o) ? type_oid(object_type(o)) : pg_oid(o->id);
+        row[pg_seclabels_classoid].i =
+            object_is_type(o) ? PG_OID_TYPE : object_kinds[o->kind].pg_class;
         row[pg_seclabels_objnamespace].i = pg_oid(o->schema);
-        pg_put_text(&row[pg_seclabels_objtype], "sequence");
-        pg_put_text(&row[pg_seclabels_objname], names_show(c, from->env->path, o, out->mem));
+        pg_put_text(&row[pg_seclabels_objtype], object_noun(o));
+        pg_put_text(&row[pg_seclabels_objname], o->kind == OBJECT_SCHEMA
+                                                    ? o->name
+                                                    : names_show(c, from->env->path, o, out->mem));
         pg_put_text(&row[pg_seclabels_provider], SEQUENCE_LABEL_PROVIDER);
         pg_put_text(&row[pg_seclabels_label], label);
     }

@@ -16,8 +16,10 @@
 #include "sql/parse/internal_names.h"
 #include "sql/parse/parse.h"
 #include "sql/sysviews/pg_int.h"
+#include "sql/sysviews/pg_labels.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/type_name.h"
+#include "sql/types/type_spelling.h"
 
 /* It was bound before, in the same way. NULL: that fails all the same. */
 static const char *print_tree(const struct pg_text_source *from, const struct table *t,
@@ -271,6 +273,18 @@ const char *pg_domain_default_text(const struct pg_text_source *from, const stru
                                   : print(from, &nothing, d->default_sql, d->base, d->typmod);
 }
 
+static bool is_collate(const char *text, struct arena *mem)
+{
+    const struct arena_mark mark = arena_mark(mem);
+    struct expr *e;
+    struct err why;
+    bool is = strstr(text, " COLLATE ") != NULL &&
+              sql_parse_expr(bytes_str(text), mem, &e, &why) == ST_OK && e->kind == EXPR_COLLATE;
+
+    arena_cut(mem, &mark);
+    return is;
+}
+
 const char *pg_column_text(const struct pg_text_source *from, const struct table *t,
                            uint16_t column)
 {
@@ -289,6 +303,12 @@ const char *pg_column_text(const struct pg_text_source *from, const struct table
         if (!t->columns[i].hidden && strcmp(text, pg_column_text(from, t, i)) == 0)
             return text;
     }
+    /* CREATE INDEX would move an outermost COLLATE to the index, so the cast around it stays. */
+    if (is_collate(text, from->mem))
+        return arena_printf(from->mem, "((%s)::%s)", text,
+                            names_show_types(from->catalog, from->env->path,
+                                             type_spelling(c->type, c->typmod, from->mem),
+                                             from->mem));
     return call ? text : arena_printf(from->mem, "(%s)", text);
 }
 
@@ -356,7 +376,7 @@ const char *pg_exclusion_text(const struct pg_text_source *from, const struct ta
 }
 
 static void put_index_options(const struct pg_text_source *from, struct buf *out,
-                              const struct table *t, const struct index *ix);
+                              const struct table *t, const struct index *ix, bool is_early);
 
 static const char *key_text(const struct pg_text_source *from, const struct table *t,
                             const struct index *ix, const char *options)
@@ -364,7 +384,7 @@ static const char *key_text(const struct pg_text_source *from, const struct tabl
     struct buf out = {0};
 
     if (ix->exclusion != NULL) { /* pg_dump copies this text, and adds no options of its own */
-        put_index_options(from, &out, t, ix);
+        put_index_options(from, &out, t, ix, pg_creates_index(from->catalog, from->env, t, ix));
         return pg_exclusion_text(from, t, ix, buf_finish(&out, from->mem));
     }
     buf_put_str(&out, ix == table_primary_key(t) ? "PRIMARY KEY " : "UNIQUE ");
@@ -441,11 +461,10 @@ static const char *zone_in_dump(const struct pg_text_source *from, const struct 
 }
 
 static void put_index_options(const struct pg_text_source *from, struct buf *out,
-                              const struct table *t, const struct index *ix)
+                              const struct table *t, const struct index *ix, bool is_early)
 {
     const char *zone = zone_in_dump(from, t, ix);
     const char *declared = declared_options_text(ix->declared, from->mem);
-    bool is_early = pg_creates_index(from->catalog, from->env, t, ix);
 
     if (zone == NULL && !is_early && declared == NULL)
         return;
@@ -459,13 +478,11 @@ static void put_index_options(const struct pg_text_source *from, struct buf *out
     buf_put_u8(out, ')');
 }
 
-const char *pg_index_text(const struct pg_text_source *from, const struct table *t,
-                          const struct index *ix, size_t part)
+static const char *index_text(const struct pg_text_source *from, const struct table *t,
+                              const struct index *ix, bool is_early)
 {
     struct buf out = {0};
 
-    if (part > 0)
-        return pg_column_text(from, t, index_column(ix, part - 1));
     buf_put_str(&out, index_is_unique(ix) ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
     deparse_ident(&out, ix->name);
     buf_put_str(&out, t->partitioning != NULL ? " ON ONLY " : " ON ");
@@ -474,11 +491,33 @@ const char *pg_index_text(const struct pg_text_source *from, const struct table 
     put_parts(from, &out, t, ix, true);
     pg_put_included(&out, t, ix);
     buf_put_str(&out, ix->nulls_same ? " NULLS NOT DISTINCT" : "");
-    put_index_options(from, &out, t, ix);
+    put_index_options(from, &out, t, ix, is_early);
     if (ix->partial) {
         buf_put_str(&out, " WHERE ");
         buf_put_str(&out, pg_condition_text(from, t, ix));
     }
+    return buf_finish(&out, from->mem);
+}
+
+const char *pg_index_text(const struct pg_text_source *from, const struct table *t,
+                          const struct index *ix, size_t part)
+{
+    return part > 0 ? pg_column_text(from, t, index_column(ix, part - 1))
+                    : index_text(from, t, ix, pg_creates_index(from->catalog, from->env, t, ix));
+}
+
+/* A block cannot run a statement with OPTION_CREATED_WITH_TABLE. */
+const char *pg_index_statement(const struct pg_text_source *from, const struct table *t,
+                               const struct index *ix)
+{
+    struct buf out = {0}, options = {0};
+
+    if (ix->exclusion == NULL)
+        return index_text(from, t, ix, false);
+    put_index_options(from, &options, t, ix, false);
+    buf_printf(&out, "ALTER TABLE %s ADD CONSTRAINT ", table_name(from, t, false));
+    deparse_ident(&out, ix->name);
+    buf_printf(&out, " %s", pg_exclusion_text(from, t, ix, buf_finish(&options, from->mem)));
     return buf_finish(&out, from->mem);
 }
 
