@@ -104,11 +104,26 @@ static void name_to_id(void *arg, struct expr_column *e)
     e->names[1] = arena_printf(r->mem, "%u", r->table->columns[column].id);
 }
 
+/* A stored bare name is OLD or NEW, even if a column has got that name since. COALESCE keeps ROW()
+ * from expanding the star. */
+static void spell_as_row(const struct renaming *r, struct expr_column *name)
+{
+    struct expr *e = (struct expr *)((char *)name - offsetof(struct expr, column)), *row;
+    const char *text = arena_printf(r->mem, "COALESCE(%s.*)", name->names[0]);
+
+    if (sql_parse_kept_expr(text, r->mem, &row, NULL) == ST_OK)
+        *e = *row;
+}
+
 static void id_to_name(void *arg, struct expr_column *e)
 {
     const struct table *t = ((const struct renaming *)arg)->table;
     unsigned long id = e->n_names == 2 ? strtoul(e->names[1], NULL, 10) : 0;
 
+    if (e->n_names == 1 && table_column(t, e->names[0]) >= 0) {
+        spell_as_row(arg, e);
+        return;
+    }
     for (size_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].id == id)
             e->names[1] = t->columns[i].name;
@@ -118,7 +133,8 @@ static void id_to_name(void *arg, struct expr_column *e)
 enum status bind_trigger_when(const struct bind_options *opts, const struct object *relation,
                               const struct trigger *t, struct bx **out, struct err *err)
 {
-    struct renaming names = {.table = table_of(opts->catalog, relation, opts->mem)};
+    struct renaming names = {.table = table_of(opts->catalog, relation, opts->mem),
+                             .mem = opts->mem};
     struct condition c;
     struct expr *e;
     enum status st;
@@ -133,7 +149,8 @@ out:
 const char *trigger_when_as_written(const struct bind_options *opts, const struct object *relation,
                                     const struct trigger *t)
 {
-    struct renaming names = {.table = table_of(opts->catalog, relation, opts->mem)};
+    struct renaming names = {.table = table_of(opts->catalog, relation, opts->mem),
+                             .mem = opts->mem};
     struct bind_uses uses = {0};
     struct bind_options with_uses = *opts;
     struct condition c;
@@ -226,7 +243,7 @@ enum status trigger_for_partition(const struct trigger *t, const struct table *f
     if (t->when_sql == NULL)
         return ST_OK;
     TRY(sql_parse_kept_expr(t->when_sql, mem, &e, err));
-    expr_each_column(e, id_to_name, &(struct renaming){.table = from});
+    expr_each_column(e, id_to_name, &(struct renaming){.table = from, .mem = mem});
     expr_each_column(e, name_to_id, &(struct renaming){to, mem, arena_alloc(mem, to->n_columns)});
     out->when_sql = deparse_expr(e, mem);
 out:

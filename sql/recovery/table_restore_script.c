@@ -145,7 +145,7 @@ enum status script_print(struct staged *g, struct err *err)
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;
-    /* See omit_mixed_detail(). */
+    /* See omit_detail(). */
     o.postpones_table_parts = r->n_schemas > 0 && r->new_schema[0] != '\0';
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;
@@ -453,21 +453,25 @@ static bool is_type_error(const struct err *why)
            strcmp(why->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0;
 }
 
-/* A copy has types of its own, which the originals' functions and domains do not take. What
+/* A copy has types of its own, which the originals' functions and domains do not take. And a
+ * trigger's condition on whole rows may not bind with the columns that were added after it. What
  * completes an omitted detail then finds nothing. */
-static bool omit_mixed_detail(const struct staged *g, const struct dump_statement *failed,
-                              const struct err *why)
+static bool omit_detail(const struct staged *g, const struct dump_statement *failed,
+                        const struct err *why)
 {
     const struct restore_spec *r = &g->run->request;
+    bool is_copy =
+        r->kind == RESTORE_TABLES && (r->new_schema[0] != '\0' || r->new_name[0] != '\0');
+    bool is_conditional_trigger = bytes_starts(bytes_str(failed->sql), bytes_str("CREATE ")) &&
+                                  strstr(failed->sql, " WHEN (") != NULL;
     bool follows_omitted = false;
 
-    if (!failed->is_detail || r->kind != RESTORE_TABLES ||
-        (r->new_schema[0] == '\0' && r->new_name[0] == '\0'))
+    if (!failed->is_detail)
         return false;
     for (const struct dump_statement *s = g->script.items; s < failed; s++)
         follows_omitted |= s->is_detail && s->sql[0] == '\0';
-    if (is_type_error(why))
-        restore_warn(g->run, "the copy cannot have %s: %s",
+    if (is_type_error(why) && (is_copy || is_conditional_trigger))
+        restore_warn(g->run, "the %s cannot have %s: %s", is_copy ? "copy" : "restored table",
                      restore_on_one_line(g->run, failed->sql),
                      restore_on_one_line(g->run, why->msg));
     else if (!follows_omitted || strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
@@ -505,7 +509,7 @@ bool script_omit_failed(struct script_part *part, const struct err *why)
         return true;
     }
     if (part->failed != NULL && (o == NULL || !is_optional(o)) &&
-        omit_mixed_detail(g, part->failed, why)) {
+        omit_detail(g, part->failed, why)) {
         part->failed = NULL;
         return true;
     }
