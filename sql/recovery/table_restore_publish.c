@@ -488,13 +488,13 @@ static enum status add_late_objects(const struct published *p, struct err *err)
         bool has_added = any_waits = false;
 
         for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-            if (waits[o - then->objects] &&
-                (is_stuck || !restore_needs_late(then, o, refs_of(then, o), waits))) {
-                TRY(add_late_object(p, o, err));
-                waits[o - then->objects] = is_stuck = false;
-                has_added = true;
-            }
             any_waits |= waits[o - then->objects];
+            if (!waits[o - then->objects] ||
+                (!is_stuck && restore_needs_late(then, o, refs_of(then, o), waits)))
+                continue;
+            TRY(add_late_object(p, o, err));
+            waits[o - then->objects] = is_stuck = false;
+            has_added = true;
         }
         is_stuck = !has_added;
     }

@@ -167,7 +167,7 @@ static void put_owner(struct virtual_rows *out, const struct object *o, const st
         put(out, part, owner, NORMAL);
 }
 
-/* Does the table need `target` for the index that `r` belongs to, because it is created with that? */
+/* Does the table need `target`, because it is created with the index that `r` belongs to? */
 static bool table_needs(const struct virtual_source *from, const struct table *t,
                         const struct ref *r, const struct object *target)
 {

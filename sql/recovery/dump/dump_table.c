@@ -82,8 +82,8 @@ bool dump_index_is_built(const struct catalog *c, const struct table *t, const s
     return ix->state == INDEX_PUBLIC;
 }
 
-/* Returns whether the current pass prints the index. Except in a restore, ATTACH would give an index
- * ON ONLY a table to the partitions that lack it, whose rows may violate it. So it follows that. */
+/* Returns whether the current pass prints the index. One that some partitions lack follows ATTACH,
+ * which would give it to them, except in a restore. Their rows may violate it. */
 static bool is_printed_now(const struct dumper *d, const struct table *t, const struct index *ix)
 {
     bool is_early = d->o->states_attached_indexes || partition_index_is_valid(d->catalog, t, ix);
