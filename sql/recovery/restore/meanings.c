@@ -7,6 +7,7 @@
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/pedigree.h"
+#include "sql/sysviews/virtual_pg.h"
 
 /* Each array has a flag for each object of the source's catalog. */
 struct search {
@@ -51,14 +52,22 @@ static bool same_rule(const char *was, const char *is)
     return strcmp(was, is) == 0 || strstr(was, "\"meridian.") != NULL;
 }
 
-static bool same_rules(const struct domain *was, const struct domain *is)
+/* A restored domain stores its rules as they were printed, so that spelling counts too. */
+static bool same_rules(const struct restore_check *c, const struct domain *was,
+                       const struct domain *is)
 {
-    bool same = was->not_null == is->not_null && same_rule(was->default_sql, is->default_sql);
+    const struct pg_text_source then = {c->then->catalog, c->then->env, c->then->mem, false};
+    const struct pg_text_source now = {c->now, c->then->env, c->then->mem, false};
+    bool same = was->not_null == is->not_null &&
+                (same_rule(was->default_sql, is->default_sql) ||
+                 same_text(pg_domain_default_text(&then, was), pg_domain_default_text(&now, is)));
 
     for (size_t i = 0; same && i < was->n_checks; i++) {
         same = false;
-        for (size_t k = 0; k < is->n_checks; k++)
-            same |= same_rule(was->checks[i].sql, is->checks[k].sql);
+        for (size_t k = 0; !same && k < is->n_checks; k++)
+            same =
+                same_rule(was->checks[i].sql, is->checks[k].sql) ||
+                same_text(pg_domain_check_text(&then, was, i), pg_domain_check_text(&now, is, k));
     }
     return same;
 }
@@ -170,7 +179,7 @@ static void compare_targets(const struct search *s, const struct object *of, str
                                          "order of values and which of them are equal",
                                          object_kind_name(was->kind), check_shown(c, was)));
         if (was->domain != NULL && is->domain != NULL && was->id != is->id &&
-            !same_rules(was->domain, is->domain))
+            !same_rules(c, was->domain, is->domain))
             c->warn(c->arg,
                     arena_printf(c->then->mem,
                                  "domain %s had another default, check or NOT NULL at the source",
