@@ -40,20 +40,21 @@ static const char *free_name(const struct work *w)
     return name;
 }
 
-static void note_routine(void *found, const struct bx *e, unsigned level)
+static void note_code(void *found, const struct bx *e, unsigned level)
 {
     (void)level;
-    *(bool *)found |= e->kind == BX_FUNC && e->func.func->routine != NULL;
+    *(bool *)found |= (e->kind == BX_FUNC && e->func.func->routine != NULL) ||
+                      (e->kind == BX_TYPMOD && e->typmodded.domain != NULL);
 }
 
 /* A dump itself marks a check as NOT VALID if its functions cannot run during the load, because a
  * domain in an array cannot be validated. So the load cannot tell whether it was valid. */
 static void warn_in_load(const struct work *w, const char *name, const struct bx *check)
 {
-    bool calls_function = false;
+    bool runs_code = false;
 
-    bx_walk(check, note_routine, &calls_function);
-    if (calls_function && !ddl_checks_bodies(w->c) && dump_is_reading(w->c->env->env))
+    bx_walk(check, note_code, &runs_code);
+    if (runs_code && !ddl_checks_bodies(w->c) && dump_is_reading(w->c->env->env))
         ddl_notice(w->c->env, SQLSTATE_WARNING, "WARNING",
                    "check constraint \"%s\" is restored as NOT VALID in domain \"%s\"", name,
                    w->name);

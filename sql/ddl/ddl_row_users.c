@@ -4,6 +4,7 @@
 #include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
 
 static bool is_key_or_own_check(const struct ref *r)
@@ -37,11 +38,17 @@ const struct object **ddl_users_of(struct change *c, const struct object *o, siz
 enum status ddl_refuse_row_use(const struct change *c, const struct object *type,
                                const struct object *user, struct err *err)
 {
+    const char *rule = "";
+
+    if (user->trigger != NULL)
+        rule = arena_printf(c->mem, "trigger \"%s\" of ", trigger_name(user));
+    else if (user->policy != NULL)
+        rule = arena_printf(c->mem, "policy \"%s\" of ", row_policy_name(user));
     if (object_has(user, OBJECT_IS_TABLE_RULE))
         user = catalog_object_by_id(c->catalog, user->schema);
     (void)err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                  "cannot alter %s \"%s\" because %s \"%s\" uses its row type", object_noun(type),
-                  type->name, object_noun(user), user->name);
+                  "cannot alter %s \"%s\" because %s%s \"%s\" uses its row type", object_noun(type),
+                  type->name, rule, object_noun(user), user->name);
     return err_hint(err, "Drop that use first, or convert its column to another type.");
 }
 

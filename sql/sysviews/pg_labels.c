@@ -10,6 +10,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/parse/deparse.h"
+#include "sql/parse/find_word.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_loading.h"
 
@@ -123,19 +124,13 @@ static bool is_closed_definer(const struct object *o)
     return is_closed;
 }
 
-/* A quotation mark in a name is doubled in a text. */
-static bool mentions(const char *text, const char *name)
-{
-    return strcasestr(text, name) != NULL || strpbrk(name, "\"'") != NULL;
-}
-
 /* A quoted body has no references, so this goes by its words. */
 static bool may_name(const struct function_def *f, const char *name)
 {
-    bool may = mentions(f->body.sql, name);
+    bool may = sql_text_may_name(f->body.sql, name);
 
     for (size_t i = 0; !may && i < f->n_settings; i++)
-        may = mentions(f->settings[i].value, name);
+        may = sql_text_may_name(f->settings[i].value, name);
     return may;
 }
 

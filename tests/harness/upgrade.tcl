@@ -27,6 +27,14 @@ proc upgrade::start {nodes args} {
     cluster::start {*}$nodes
 }
 
+# Restarts a node with the programs in BIN, or with this build's if that is empty.
+proc upgrade::restart_with {i bin} {
+    cluster::stop $i
+    cluster::use $i $bin
+    cluster::start $i
+    cluster::wait_writable
+}
+
 proc upgrade::kill_all {} {
     foreach i [cluster::nodes] {
         if {[cluster::alive $i]} {
