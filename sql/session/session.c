@@ -132,8 +132,7 @@ static void open_env(struct session *s, const struct session_options *opts)
     s->env.database = s->database_today;
     s->env.client = s->client;
     s->env.server = s->server;
-    s->env.pid =
-        (int32_t)(opts->pid != 0 ? opts->pid : activities_background_id(s->db->activities));
+    s->env.pid = (int32_t)opts->pid;
     s->env.rng = s->rng;
     s->env.cancel = &s->cancel;
     s->env.clock_read = &s->clock_read;

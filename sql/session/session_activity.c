@@ -21,7 +21,7 @@ static void cancel(void *session)
 
 void session_open_activity(struct session *s, const struct session_options *opts)
 {
-    struct activity_options o = {.id = (uint32_t)s->env.pid,
+    struct activity_options o = {.id = opts->pid,
                                  .secret = opts->secret,
                                  .database = s->database,
                                  .user = s->user,

@@ -100,7 +100,7 @@ static void put_doing(const struct activity_view *v, const struct activity_sessi
     pg_put_text(&row[pg_stat_activity_state], activity_state_name(s->state));
     pg_put_text(&row[pg_stat_activity_query], s->statement);
     pg_put_text(&row[pg_stat_activity_backend_type],
-                activity_is_background(s) ? "background worker" : "client backend");
+                s->id != 0 ? "client backend" : "background worker");
 }
 
 static uint32_t own_database(const struct virtual_source *from)

@@ -14,35 +14,11 @@
 #include "sql/types/utf8.h"
 #include "txn/core/idmap.h"
 
-/* The last BACKGROUND_IDS of a node's ids are for the sessions that it opens itself. */
-enum { NODE_STEP = 1000000, NODES_APART = 2147, BACKGROUND_IDS = 100000 };
-enum { BACKGROUND_FIRST = NODE_STEP - BACKGROUND_IDS };
+enum { NODE_STEP = 1000000, NODES_APART = 2147 };
 
 uint32_t activity_id(node_id node, uint32_t number)
 {
-    return node % NODES_APART * NODE_STEP + number % (BACKGROUND_FIRST - 1) + 1;
-}
-
-uint32_t activities_background_id(struct activities *as)
-{
-    const uint32_t first = txn_node(as->space) % NODES_APART * NODE_STEP + BACKGROUND_FIRST;
-    const struct activity *a;
-    uint32_t id;
-
-    pthread_mutex_lock(&as->mu);
-    do {
-        id = first + as->n_background++ % BACKGROUND_IDS;
-        for (a = as->first; a != NULL && a->o.id != id;)
-            a = a->next;
-    } while (a != NULL);
-    pthread_mutex_unlock(&as->mu);
-    return id;
-}
-
-/* Release 0.2.0 gives its own sessions the id 0, and any other to a client. */
-bool activity_is_background(const struct activity_session *s)
-{
-    return s->id == 0 || (s->id % NODE_STEP >= BACKGROUND_FIRST && s->client[0] == '\0');
+    return node % NODES_APART * NODE_STEP + number % (NODE_STEP - 1) + 1;
 }
 
 bool activity_id_is_of(uint32_t id, node_id node)

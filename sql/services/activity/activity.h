@@ -57,8 +57,6 @@ void activities_answer(struct activities *as, struct bytes question, struct buf 
 
 /* Its number, by which it can be told to stop: one that no other session of the cluster has. */
 uint32_t activity_id(node_id node, uint32_t number);
-/* Returns an unused id, unlike all of those, for a session that has no client, such as a job's. */
-uint32_t activities_background_id(struct activities *as);
 
 struct activity_options {
     uint32_t id;
@@ -122,7 +120,6 @@ struct activity_session {
     struct activity_advisory advisory;
     bool is_proxy; /* its session is missing from the view */
 };
-bool activity_is_background(const struct activity_session *s); /* it has no client */
 
 /* Several of them, or one question that is answered with yes or no. */
 enum activity_what {

@@ -49,7 +49,6 @@ struct activities {
     struct ended_txns *ended; /* lock_holders.h */
     pthread_mutex_t mu;
     struct activity *first; /* guarded by mu */
-    uint32_t n_background;  /* ids given to the node's own sessions; guarded by mu */
 };
 
 /* Returns the transaction that the session has published. Any thread. */
