@@ -66,12 +66,18 @@ enum status bind_refuse_conflict(struct type_decl decl, int pos, struct err *err
                        : ST_REJECT;
 }
 
+/* Printing refuses nothing, but a test of whether a text would load does. */
+static bool is_only_printed(const struct binder *b)
+{
+    return b->opts->as_written && !b->opts->loading;
+}
+
 /* Sets *out to 0 if bytes decide. */
 static enum status collator_for(struct binder *b, enum comparison use, struct type_decl decl,
                                 int pos, unsigned *out, struct err *err)
 {
     *out = 0;
-    if (collation_is_basic(decl.collation) || b->opts->as_written)
+    if (collation_is_basic(decl.collation) || is_only_printed(b))
         return ST_OK;
     if (decl.collation == COLLATION_CONFLICT)
         return bind_refuse_conflict(decl, pos, err);
@@ -171,7 +177,7 @@ enum status bind_check_fields(struct binder *b, enum comparison use, const struc
     struct uses checked;
     enum status st;
 
-    if (!type_is_record(e->type) || b->opts->as_written)
+    if (!type_is_record(e->type) || is_only_printed(b))
         return ST_OK;
     checked = (struct uses){.lists = true};
     st = check_fields(b, use, e, &checked, err);

@@ -42,6 +42,7 @@ struct walker {
     size_t first;         /* its first reference */
     refs_text_fn on_text; /* may be NULL */
     void *arg;
+    bool is_strict;   /* a text must be valid for a load, and not only printable */
     size_t n_invalid; /* texts that could not be bound */
 };
 
@@ -231,6 +232,7 @@ static bool add_stored(struct walker *w, struct stored s)
                                           .mem = &w->scratch,
                                           .uses = &uses,
                                           .as_written = true,
+                                          .loading = w->is_strict,
                                           .lenient = attempt > 0};
 
         st = bind_stored(w, &opts, &s);
@@ -516,7 +518,8 @@ static size_t walk_texts(const struct catalog *c, const struct object *o, refs_t
                          void *arg)
 {
     struct arena mem;
-    struct walker w = {.catalog = c, .object = o, .mem = &mem, .on_text = fn, .arg = arg};
+    struct walker w = {
+        .catalog = c, .object = o, .mem = &mem, .on_text = fn, .arg = arg, .is_strict = fn == NULL};
 
     arena_init(&mem, 0);
     arena_init(&w.scratch, 0);

@@ -281,6 +281,9 @@ static bool has_field_over(const struct change *c, enum sql_type type, uint32_t 
 static enum status ask_tables(struct change *c, uint32_t id, const struct domain_check *check,
                               struct err *err)
 {
+    /* A restore completes its domains before it loads any rows. */
+    if (schema_is_staged(c->catalog, catalog_object_by_id(c->catalog, id)->schema))
+        return ST_OK;
     for (size_t i = 0; i < c->catalog->n_tables; i++) {
         const struct table *t = c->catalog->tables[i];
 
@@ -292,10 +295,6 @@ static enum status ask_tables(struct change *c, uint32_t id, const struct domain
                 continue;
             is_inside |= type_is_array(t->columns[k].type) &&
                          !type_is_array(domain_of(c->catalog, id)->base);
-            /* A restore completes its domains before it loads any rows. */
-            if (is_inside &&
-                schema_is_staged(c->catalog, catalog_object_by_id(c->catalog, id)->schema))
-                continue;
             if (is_inside)
                 st = err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "cannot alter type \"%s\" because column \"%s.%s\" uses it",

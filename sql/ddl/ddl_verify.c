@@ -106,6 +106,8 @@ bool ddl_job_can_verify(struct change *c, const struct table *t, const struct al
     struct expr *check = x->kind == ALTER_ADD_CONSTRAINT ? x->constraint.expr : NULL;
     struct bx *bound, *in_job;
 
+    if (check != NULL && x->constraint.options.not_valid) /* no row is verified */
+        return true;
     if (k != NULL && k->check_sql != NULL &&
         sql_parse_kept_expr(k->check_sql, c->mem, &check, NULL) != ST_OK)
         return false;

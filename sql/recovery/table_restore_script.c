@@ -345,6 +345,15 @@ static void close_policy(struct restore_run *run, struct dump_statement *stateme
     statement->policy = NULL;
 }
 
+/* An earlier release may have added a column that a comparison of whole rows does not take. A
+ * policy is then printed with internal names. */
+static bool cannot_compare_rows(const struct err *why)
+{
+    return strcmp(why->sqlstate, SQLSTATE_RESERVED_NAME) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0;
+}
+
 /* A policy of a copy may not bind, as when it passes the row to a function. In a database, only a
  * view that was left out is such a cause. */
 static bool close_failed_policy(const struct staged *g, const struct dump_statement *failed,
@@ -352,7 +361,8 @@ static bool close_failed_policy(const struct staged *g, const struct dump_statem
 {
     const char *cause = g->run->request.kind == RESTORE_TABLES ? "42" : SQLSTATE_UNDEFINED_TABLE;
 
-    if (failed->policy == NULL || strncmp(why->sqlstate, cause, strlen(cause)) != 0)
+    if (failed->policy == NULL ||
+        (strncmp(why->sqlstate, cause, strlen(cause)) != 0 && !cannot_compare_rows(why)))
         return false;
     close_policy(
         g->run, &g->script.items[failed - g->script.items],
@@ -470,7 +480,7 @@ static bool omit_detail(const struct staged *g, const struct dump_statement *fai
         return false;
     for (const struct dump_statement *s = g->script.items; s < failed; s++)
         follows_omitted |= s->is_detail && s->sql[0] == '\0';
-    if (is_type_error(why) && (is_copy || is_conditional_trigger))
+    if ((is_copy && is_type_error(why)) || (is_conditional_trigger && cannot_compare_rows(why)))
         restore_warn(g->run, "the %s cannot have %s: %s", is_copy ? "copy" : "restored table",
                      restore_on_one_line(g->run, failed->sql),
                      restore_on_one_line(g->run, why->msg));

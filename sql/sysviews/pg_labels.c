@@ -17,7 +17,8 @@
 struct labels {
     const struct pg_text_source *from;
     const struct catalog *catalog;
-    struct buf *texts; /* the statements for each object */
+    struct buf *texts;  /* the statements for each object */
+    struct uses *needs; /* of each object, as needs_of() has found them */
 };
 
 static struct buf *label_of(const struct labels *l, const struct object *o)
@@ -85,19 +86,14 @@ static void put_grant(const struct labels *l, struct buf *out, const struct obje
     }
 }
 
-/* A schema's label stores its name in this setting. The load then has its privileges too. */
-static const char *setting_of(const struct labels *l, const char *schema)
-{
-    return arena_printf(l->from->mem, "'meridian_dump.schema_%x'",
-                        (unsigned)row_of_name(0, schema));
-}
+/* A schema's label adds its name to this array. The load then has its privileges too. */
+#define SCHEMAS_SETTING "'meridian_dump.schemas'"
+#define LOADED_SCHEMAS  "nullif(current_setting(" SCHEMAS_SETTING ", true), '')::text[]"
 
 static const char *is_loaded(const struct labels *l, uint32_t schema)
 {
-    const char *name = catalog_schema_name(l->catalog, schema);
-
-    return arena_printf(l->from->mem, "current_setting(%s, true) = %s", setting_of(l, name),
-                        literal(l, name));
+    return arena_printf(l->from->mem, "%s = ANY (" LOADED_SCHEMAS ")",
+                        literal(l, catalog_schema_name(l->catalog, schema)));
 }
 
 static bool holds(const struct catalog *c, uint32_t role, const struct object *o, unsigned right)
@@ -125,44 +121,64 @@ static bool is_closed_definer(const struct object *o)
 }
 
 /* A quoted body has no references, so this goes by its words. */
-static bool may_name(const struct function_def *f, const char *name)
+static bool has_name(const struct function_def *f, const char *name)
 {
-    bool may = sql_text_may_name(f->body.sql, name);
+    bool has = sql_text_has_word(f->body.sql, name, NULL) || sql_text_escapes_names(f->body.sql);
 
-    for (size_t i = 0; !may && i < f->n_settings; i++)
-        may = sql_text_may_name(f->settings[i].value, name);
-    return may;
+    for (size_t i = 0; !has && i < f->n_settings; i++)
+        has = sql_text_has_word(f->settings[i].value, name, NULL);
+    return has;
 }
 
-/* Adds what the load may run of the object. It computes no default and refreshes last. */
-static void add_reached(const struct catalog *c, const struct object *o, struct uses *io)
+/* A load has no search path, so a name without a schema is in the function's own or in public. */
+static bool may_name(const struct catalog *c, const struct object *function, const struct object *o)
 {
+    const char *schema;
+
+    if (o->kind == OBJECT_SCHEMA)
+        return has_name(function->function, o->name);
+    if ((o->function == NULL && o->domain == NULL) || !has_name(function->function, o->name))
+        return false;
+    schema = catalog_schema_name(c, o->schema);
+    return o->schema == function->schema || strcmp(schema, CATALOG_SCHEMA) == 0 ||
+           has_name(function->function, schema);
+}
+
+/* Returns what the load may run of the object. It computes no default and refreshes last. */
+static const struct uses *needs_of(const struct labels *l, const struct object *o)
+{
+    const struct catalog *c = l->catalog;
     const struct function_def *f = o->function;
     const struct refs all = refs_of(c, o);
+    struct uses *needs = &l->needs[o - c->objects];
 
+    if (needs->lists)
+        return needs;
+    needs->lists = true;
     for (const struct ref *r = all.items; r < all.items + all.n; r++) {
         const struct object *target = ref_target(c, o, r);
 
         if (target != NULL && r->part != PART_DEFAULT && target->kind != OBJECT_SCHEMA &&
             (target->table == NULL || r->form != REF_OBJECT))
-            uses_add(io, target->id);
+            uses_add(needs, target->id);
     }
     if (o->table != NULL && o->table->partition_of != 0)
-        uses_add(io, o->table->partition_of);
+        uses_add(needs, o->table->partition_of);
     if (f == NULL || f->form != BODY_STRING || f->aggregate != NULL)
-        return;
+        return needs;
     for (const struct object *k = c->objects; k < c->objects + c->n_objects; k++) {
-        if ((k->kind == OBJECT_SCHEMA || k->function != NULL || k->domain != NULL) &&
-            !uses_has(io, k->id) && may_name(f, k->name))
-            uses_add(io, k->id);
+        if (may_name(c, o, k))
+            uses_add(needs, k->id);
     }
+    return needs;
 }
 
-static bool runs_code_of(const struct catalog *c, const struct object *o, uint32_t role)
+static bool runs_owners_code(const struct catalog *c, const struct object *o)
 {
     bool runs = false;
 
-    if (o->table == NULL || o->owner != role || object_is_matview(o) || catalog_is_temp(o->id))
+    if (o->table == NULL || roles_is_superuser(c, o->owner) || object_is_matview(o) ||
+        catalog_is_temp(o->id))
         return false;
     for (const struct table *t = o->table; !runs && t != NULL; t = partition_parent(c, t)) {
         const struct refs all = refs_of(c, catalog_object_by_id(c, t->id));
@@ -181,8 +197,10 @@ static void prepare_schema(const struct labels *l, const struct object *schema)
 
     if (label_of(l, schema)->len > 0)
         return;
-    buf_printf(label_of(l, schema), "PERFORM set_config(%s, %s, false); ",
-               setting_of(l, schema->name), literal(l, schema->name));
+    buf_printf(label_of(l, schema),
+               "PERFORM set_config(" SCHEMAS_SETTING ", array_append(" LOADED_SCHEMAS
+               ", %s)::text, false); ",
+               literal(l, schema->name));
     for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
         if (o->schema == schema->id && is_closed_definer(o))
             buf_printf(label_of(l, o), "IF %s THEN REVOKE ALL ON ROUTINE %s FROM PUBLIC; END IF; ",
@@ -191,22 +209,19 @@ static void prepare_schema(const struct labels *l, const struct object *schema)
 }
 
 /* A load without owners needs no grant, and makes none. */
-static void grant_schema(const struct labels *l, const struct object *schema, uint32_t role)
+static void grant_schema(const struct labels *l, const struct object *schema,
+                         const struct object *table)
 {
-    const struct catalog *c = l->catalog;
-    const char *owner = literal(l, roles_name(c, NULL, role));
+    struct buf *label = label_of(l, table);
 
     prepare_schema(l, schema);
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (!runs_code_of(c, o, role))
-            continue;
-        buf_printf(label_of(l, o),
-                   "IF %s AND (SELECT pg_get_userbyid(relowner) FROM pg_class"
-                   " WHERE oid = %s::regclass) = %s THEN ",
-                   is_loaded(l, schema->id), literal(l, name_of(l, o)), owner);
-        put_grant(l, label_of(l, o), schema, role, schema->acl->n);
-        buf_printf(label_of(l, o), "END IF; ");
-    }
+    buf_printf(label,
+               "IF %s AND (SELECT pg_get_userbyid(relowner) FROM pg_class"
+               " WHERE oid = %s::regclass) = %s THEN ",
+               is_loaded(l, schema->id), literal(l, name_of(l, table)),
+               literal(l, roles_name(l->catalog, NULL, table->owner)));
+    put_grant(l, label, schema, table->owner, schema->acl->n);
+    buf_printf(label, "END IF; ");
 }
 
 static void grant_function(const struct labels *l, const struct object *o, uint32_t role)
@@ -217,17 +232,19 @@ static void grant_function(const struct labels *l, const struct object *o, uint3
     buf_printf(label_of(l, o), "END IF; ");
 }
 
-/* Returns what the code of the role's tables may need. The caller frees the result. */
-static struct uses reached_by(const struct catalog *c, uint32_t role)
+/* Returns what the table's code may need, at any depth. The caller frees the result. */
+static struct uses reached_by(const struct labels *l, const struct object *table)
 {
     struct uses reached = {.lists = true};
 
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (runs_code_of(c, o, role))
-            uses_add(&reached, o->id);
+    uses_add(&reached, table->id);
+    for (size_t i = 0; i < reached.n; i++) {
+        const struct uses *needs =
+            needs_of(l, catalog_object_by_id(l->catalog, (uint32_t)reached.rows[i]));
+
+        for (size_t k = 0; k < needs->n; k++)
+            uses_add(&reached, needs->rows[k]);
     }
-    for (size_t i = 0; i < reached.n; i++)
-        add_reached(c, catalog_object_by_id(c, (uint32_t)reached.rows[i]), &reached);
     return reached;
 }
 
@@ -235,33 +252,30 @@ static struct uses reached_by(const struct catalog *c, uint32_t role)
 static void add_grants(const struct labels *l)
 {
     const struct catalog *c = l->catalog;
-    struct uses owners = {.lists = true}, *reached;
+    struct uses calls = {.lists = true}; /* a function's id in the upper half, and a role's */
 
-    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
-        if (o->table != NULL && !roles_is_superuser(c, o->owner))
-            uses_add(&owners, o->owner);
-    }
-    reached = arena_alloc(l->from->mem, (owners.n + 1) * sizeof *reached);
-    for (size_t i = 0; i < owners.n; i++) {
-        reached[i] = reached_by(c, (uint32_t)owners.rows[i]);
-        for (size_t k = 0; k < reached[i].n; k++) {
-            const struct object *o = catalog_object_by_id(c, (uint32_t)reached[i].rows[k]);
+    for (const struct object *t = c->objects; t < c->objects + c->n_objects; t++) {
+        struct uses reached = runs_owners_code(c, t) ? reached_by(l, t) : (struct uses){0};
 
-            if (is_granted_schema(c, (uint32_t)owners.rows[i], o))
-                grant_schema(l, o, (uint32_t)owners.rows[i]);
+        for (size_t i = 0; i < reached.n; i++) {
+            const struct object *o = catalog_object_by_id(c, (uint32_t)reached.rows[i]);
+
+            if (is_granted_schema(c, t->owner, o))
+                grant_schema(l, o, t);
+            else if (is_closed_definer(o) && holds(c, t->owner, o, RIGHT_EXECUTE))
+                uses_add(&calls, (uint64_t)o->id << 32 | t->owner);
         }
+        uses_fini(&reached);
     }
-    for (size_t i = 0; i < owners.n; i++) {
-        for (size_t k = 0; k < reached[i].n; k++) {
-            const struct object *o = catalog_object_by_id(c, (uint32_t)reached[i].rows[k]);
+    for (size_t i = 0; i < calls.n; i++) {
+        const struct object *o = catalog_object_by_id(c, (uint32_t)(calls.rows[i] >> 32));
 
-            if (o->function != NULL && label_of(l, o)->len > 0 &&
-                holds(c, (uint32_t)owners.rows[i], o, RIGHT_EXECUTE))
-                grant_function(l, o, (uint32_t)owners.rows[i]);
-        }
-        uses_fini(&reached[i]);
+        if (label_of(l, o)->len > 0)
+            grant_function(l, o, (uint32_t)calls.rows[i]);
     }
-    uses_fini(&owners);
+    uses_fini(&calls);
+    for (size_t i = 0; i < c->n_objects; i++)
+        uses_fini(&l->needs[i]);
 }
 
 /* Indexes */
@@ -307,8 +321,8 @@ const char **pg_dump_labels(const struct pg_text_source *from)
 {
     const struct catalog *c = from->catalog;
     const char **all = arena_zalloc(from->mem, (c->n_objects + 1) * sizeof *all);
-    const struct labels l = {from, c,
-                             arena_zalloc(from->mem, (c->n_objects + 1) * sizeof *l.texts)};
+    const struct labels l = {from, c, arena_zalloc(from->mem, (c->n_objects + 1) * sizeof *l.texts),
+                             arena_zalloc(from->mem, (c->n_objects + 1) * sizeof *l.needs)};
 
     if (!dump_is_reading(from->env) || !dump_includes_placement(from->env))
         return all;
