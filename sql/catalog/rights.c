@@ -29,10 +29,21 @@ struct acl rights_list(const struct object *o, struct acl_item room[RIGHTS_DEFAU
     return (struct acl){room, n};
 }
 
+/* A job's catalog holds all databases, so pg_database_owner means the owner of the object's. */
+static bool has_rights_of(const struct catalog *c, uint32_t role, uint32_t of,
+                          const struct object *o)
+{
+    uint32_t home = of == ROLES_DATABASE_OWNER_ID && role != of ? catalog_home(c, o) : 0;
+    const struct object *database =
+        home != 0 && home != CATALOG_THE_DATABASE ? catalog_object_by_id(c, home) : NULL;
+
+    return roles_has_rights_of(c, role, database != NULL ? database->owner : of);
+}
+
 /* The code of one ownerless copy must not reach another, so that role holds only what PUBLIC does. */
 bool rights_owns(const struct catalog *c, uint32_t role, const struct object *o)
 {
-    return role != ROLES_UNOWNED_ID && (role == o->owner || roles_has_rights_of(c, role, o->owner));
+    return role != ROLES_UNOWNED_ID && (role == o->owner || has_rights_of(c, role, o->owner, o));
 }
 
 /* A staged object lacks today's row-level security, and a materialized view cannot have any. */
@@ -75,7 +86,7 @@ unsigned rights_held(const struct catalog *c, uint32_t role, const struct object
 
         if ((has & ~held) != 0 &&
             (a->grantee == ACL_PUBLIC ||
-             (role != ROLES_UNOWNED_ID && roles_has_rights_of(c, role, a->grantee))))
+             (role != ROLES_UNOWNED_ID && has_rights_of(c, role, a->grantee, o))))
             held |= has;
     }
     return grantable ? held : held | data_rights(c, role, o, held);
