@@ -167,8 +167,11 @@ static const struct uses *needs_of(const struct labels *l, const struct object *
     if (f == NULL || f->form != BODY_STRING || f->aggregate != NULL)
         return needs;
     for (const struct object *k = c->objects; k < c->objects + c->n_objects; k++) {
-        if (may_name(c, o, k))
-            uses_add(needs, k->id);
+        if (!may_name(c, o, k))
+            continue;
+        uses_add(needs, k->id);
+        if (k->schema == o->schema && catalog_object_by_id(c, k->schema) != NULL)
+            uses_add(needs, k->schema); /* the body need not name its own schema */
     }
     return needs;
 }
