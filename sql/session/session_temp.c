@@ -8,6 +8,8 @@
 #include "base/check.h"
 #include "sql/catalog/lost_temp.h"
 #include "sql/catalog/names.h"
+#include "sql/parse/deparse.h"
+#include "sql/parse/parse.h"
 #include "sql/session/explain_change.h"
 #include "sql/session/session_int.h"
 #include "txn/gateway/local.h"
@@ -69,19 +71,27 @@ static bool path_makes_temp(const struct session *s, const struct stmt *t)
     return false;
 }
 
-/* So does a view that looks at temporary objects, if only by that. */
+/* So does a view that looks at temporary objects, if only by that. A binding that notes its uses
+ * edits the tree, so it gets a copy. Only the original has the positions for an error. */
 static enum status looks_at_temp(struct session *s, const struct view_stmt *v, bool *out,
                                  struct err *err)
 {
     struct stmt select = {.kind = STMT_SELECT, .select = v->select};
+    struct stmt_list copy;
     struct bind_uses uses = {0};
     struct arena mem;
-    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = &mem, .uses = &uses};
+    struct bind_options opts = {.catalog = s->catalog, .env = &s->env, .mem = &mem};
     struct bound bound;
     enum status st;
 
     arena_init(&mem, s->pool.budget);
     st = bind_stmt(&opts, &select, &bound, err);
+    arena_reset(&mem);
+    opts.uses = &uses;
+    if (st == ST_OK)
+        st = sql_parse(bytes_str(deparse_select(v->select, &mem)), &mem, &copy, err);
+    if (st == ST_OK)
+        st = bind_stmt(&opts, copy.items[0], &bound, err);
     for (size_t i = 0; st == ST_OK && i < uses.n; i++)
         *out |= uses.items[i].object != NULL && catalog_is_temp(uses.items[i].object->id);
     arena_fini(&mem);
