@@ -3,6 +3,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
 #include "sql/types/composite.h"
@@ -198,11 +199,59 @@ out:
     return st;
 }
 
+static bool has_columns(const struct table *t, const struct shape *shape)
+{
+    size_t n = 0;
+
+    for (const struct column *c = t->columns; c < t->columns + t->n_columns; c++) {
+        if (!c->hidden && (n == shape->n || !bytes_eq(shape->fields[n++].name, bytes_str(c->name))))
+            return false;
+    }
+    return n == shape->n;
+}
+
+/* A trigger's OLD and NEW have no type, so only their fields tell that they are a partition's. */
+static bool fits_partition(const struct catalog *c, uint32_t table, const struct shape *shape)
+{
+    const struct table *t = catalog_table_by_id(c, table);
+
+    for (size_t i = 0; t != NULL && t->partitioning != NULL && i < t->partitioning->n; i++) {
+        const struct table *part = catalog_table_by_id(c, t->partitioning->items[i].table);
+
+        if (part != NULL && (has_columns(part, shape) || fits_partition(c, part->id, shape)))
+            return true;
+    }
+    return false;
+}
+
+/* A partition may have its table's columns in another order. Returns the fields of its row in the
+ * table's order, or NULL if the orders agree. */
+static struct bx **fields_by_name(struct binder *b, struct bx *row, enum sql_type type,
+                                  const struct shape *to)
+{
+    const struct shape *from = shape_of(b, row);
+    struct bx **values;
+
+    if (from == NULL || to == NULL || same_types(from, to) ||
+        !fits_partition(b->opts->catalog, type_user_id(type), from))
+        return NULL;
+    values = arena_zalloc(b->mem, (to->n + 1) * sizeof *values);
+    for (size_t i = 0; i < to->n; i++) {
+        for (size_t k = 0; k < from->n; k++) {
+            if (bytes_eq(from->fields[k].name, to->fields[i].name))
+                values[i] = bind_field_at(b, row, k, row->pos);
+        }
+        if (values[i] == NULL)
+            return NULL;
+    }
+    return values;
+}
+
 enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum cast_context context,
                        struct bx **out, struct err *err)
 {
     int32_t number = shape_number(b, to == type_kind(to) ? e->type : to, -1);
-    struct bx *cast = bx_new(b, BX_CAST, to, e->pos);
+    struct bx *cast = bx_new(b, BX_CAST, to, e->pos), **by_name = NULL;
     enum status st = ST_OK;
 
     if (type_is_composite(to))
@@ -210,6 +259,14 @@ enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum ca
     if (type_is_composite(to) && number >= 0 && e->kind == BX_FUNC && e->func.func == &func_row &&
         e->func.args[1]->konst.null)
         return bx_row_as(b, e->func.args + ROW_FIRST_VALUE, to, number, context, out, err);
+    if (type_is_composite(to) && number >= 0 && !b->opts->as_written)
+        by_name = fields_by_name(b, e, to, shape_at(b, number));
+    if (by_name != NULL) {
+        TRY(bx_row_as(b, by_name, to, number, context, out, err));
+        if (e->kind != BX_FUNC || e->func.func != &func_row)
+            (*out)->func.func = &func_row_or_null;
+        return ST_OK;
+    }
     /* Not folded: a function that takes any record finds the type of its argument below the cast. */
     cast->typmod = number;
     cast->cast.arg = e;
