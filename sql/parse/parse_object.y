@@ -233,7 +233,7 @@ role_word(A) ::= ICONST(A).
 role_word(A) ::= FCONST(A).
 role_word(A) ::= EQ(A).
 role_word(A) ::= MINUS(A).
-role_word(A) ::= PLUS|STAR|OP|LB|RB(T). { A = T; }
+role_word(A) ::= PLUS|STAR|OP|LB|RB|WITH_LA(T). { A = T; }
 role_word(A) ::= COMMA(A).
 role_word(A) ::= DOT(A).
 role_word(A) ::= LP(A).
