@@ -430,6 +430,7 @@ static void add_part(struct search *s, const struct ref_link *l, struct dependen
         if (table_index(is, name) != NULL)
             found = compare_ids(was->indexes[r->at].id, table_index(is, name)->id);
         d.kind = DEPENDENT_INDEX;
+        d.is_index = true;
         noun = "index";
     } else if (r->part == PART_CONSTRAINT) {
         if (was->constraints[r->at].parent_id != 0 && is->partition_of != 0)
@@ -570,8 +571,10 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
-/* Rows are loaded before the index comes back, so a relation with rows that names it is lost. */
-static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix)
+/* All that names a lost index is lost too. So is a relation with rows that names any, because rows
+ * are loaded before the index comes back. */
+static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix,
+                                bool is_lost)
 {
     size_t first = s->found.n;
 
@@ -580,16 +583,17 @@ static void add_index_referrers(struct search *s, const struct table *t, const s
             add_referrer(s, l);
     }
     for (struct dependent *d = s->found.items + first; d < s->found.items + s->found.n; d++) {
-        if (d->kind != DEPENDENT_OBJECT || d->object->table == NULL)
+        if (!is_lost && (d->kind != DEPENDENT_OBJECT || d->object->table == NULL))
             continue;
         d->kind = DEPENDENT_LOST;
-        d->why_lost = arena_printf(s->mem, "it names index %s, which comes back last", ix->name);
+        d->why_lost = arena_printf(s->mem, "it names index %s, which %s", ix->name,
+                                   is_lost ? "does not come back" : "comes back last");
     }
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
         const struct table *below = catalog_table_by_id(s->then, t->partitioning->items[i].table);
 
         if (partition_index(below, ix) != NULL && !restore_spec_has(s->r, below->id))
-            add_index_referrers(s, below, partition_index(below, ix));
+            add_index_referrers(s, below, partition_index(below, ix), is_lost);
     }
 }
 
@@ -719,8 +723,9 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
     for (size_t i = 0; i < s.found.n; i++) {
         const struct dependent *d = &s.found.items[i];
 
-        if (d->kind == DEPENDENT_INDEX)
-            add_index_referrers(&s, d->object->table, &d->object->table->indexes[d->at]);
+        if (d->is_index)
+            add_index_referrers(&s, d->object->table, &d->object->table->indexes[d->at],
+                                d->kind == DEPENDENT_LOST);
         else if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL ||
                                     object_is_matview(d->object)))
             add_referrers(&s, d->object->id);
