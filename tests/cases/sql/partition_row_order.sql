@@ -10,3 +10,6 @@ CREATE TRIGGER note AFTER INSERT ON ledger FOR EACH ROW WHEN (overdrawn(new))
     EXECUTE FUNCTION note_ledger();
 INSERT INTO ledger VALUES (1, -5, 3), (2, 5, -3);
 TABLE ledger_seen;
+DROP TRIGGER note ON ledger;
+DROP FUNCTION overdrawn, note_ledger;
+DROP TABLE ledger, ledger_seen;

@@ -7,3 +7,5 @@ CREATE FUNCTION escaped() RETURNS int LANGUAGE plpgsql AS $$BEGIN RETURN U&"\007
 SELECT quoted();
 SELECT escaped();
 SELECT count(*) FROM written;
+DROP FUNCTION escaped, quoted, "a""b";
+DROP TABLE written;

@@ -8,3 +8,6 @@ CREATE VIEW beside_fields AS SELECT (first_beside()).*;
 CREATE VIEW beside_call AS SELECT b.doubled FROM beside b;
 SELECT * FROM beside_fields, beside_call;
 DROP TABLE beside_temp;
+DROP VIEW beside_fields, beside_call;
+DROP FUNCTION first_beside, doubled;
+DROP TABLE beside;
