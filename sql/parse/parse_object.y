@@ -33,7 +33,7 @@ logging ::= ID(W). {
 sequence(A) ::= SECURITY ID(W) FOR ID(P) ON SEQUENCE relation(R) IS SCONST(L). {
     A = sequence_label_new(p, W, P, R, L);
 }
-sequence(A) ::= SECURITY ID(W) FOR ID(P) ON ID|TABLE|VIEW|MATERIALIZED|SCHEMA|TYPE|DOMAIN
+sequence(A) ::= SECURITY ID(W) FOR ID(P) ON ID|TABLE|VIEW|MATERIALIZED|TYPE|DOMAIN
                 role_words(L). {
     A = block_label_new(p, W, P, L);
 }

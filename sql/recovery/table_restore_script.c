@@ -472,8 +472,10 @@ static bool omit_detail(const struct staged *g, const struct dump_statement *fai
     const struct restore_spec *r = &g->run->request;
     bool is_copy =
         r->kind == RESTORE_TABLES && (r->new_schema[0] != '\0' || r->new_name[0] != '\0');
-    bool is_conditional_trigger = bytes_starts(bytes_str(failed->sql), bytes_str("CREATE ")) &&
-                                  strstr(failed->sql, " WHEN (") != NULL;
+    bool is_conditional_trigger =
+        (bytes_starts(bytes_str(failed->sql), bytes_str("CREATE TRIGGER ")) ||
+         bytes_starts(bytes_str(failed->sql), bytes_str("CREATE CONSTRAINT TRIGGER "))) &&
+        strstr(failed->sql, " WHEN (") != NULL;
     bool follows_omitted = false;
 
     if (!failed->is_detail)

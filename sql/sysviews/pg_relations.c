@@ -586,9 +586,7 @@ static enum status fill_seclabels(const struct virtual_source *from, struct virt
             object_is_type(o) ? PG_OID_TYPE : object_kinds[o->kind].pg_class;
         row[pg_seclabels_objnamespace].i = pg_oid(o->schema);
         pg_put_text(&row[pg_seclabels_objtype], object_noun(o));
-        pg_put_text(&row[pg_seclabels_objname], o->kind == OBJECT_SCHEMA
-                                                    ? o->name
-                                                    : names_show(c, from->env->path, o, out->mem));
+        pg_put_text(&row[pg_seclabels_objname], names_show(c, from->env->path, o, out->mem));
         pg_put_text(&row[pg_seclabels_provider], SEQUENCE_LABEL_PROVIDER);
         pg_put_text(&row[pg_seclabels_label], label);
     }
