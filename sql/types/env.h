@@ -329,6 +329,7 @@ struct func_user {
     /* The owner of the innermost interpreted function, if that computes a stored value; or 0. */
     uint32_t stored_author;
     uint32_t author; /* the same, whatever that function is called for */
+    uint32_t lender; /* see load_usage.h; 0: the session's settings tell */
     const struct func_user *
         /* an owner acts in this one's statement, and errors go there; NULL: nobody does */
         on_behalf;
