@@ -817,34 +817,11 @@ static void drop_silent(void *arg, struct idnode *n)
     leader_drop_locked(s->l, x);
 }
 
-/* Who is in the way of an older one for longer than from one tick to the next. Under the weak isolation levels that is fair, as long as it does not wait itself. */
 static void end_hindrance(void *arg, struct idnode *n)
 {
-    struct sweep *s = arg;
-    struct ltxn *x = KEYTREE_OWNER(n, struct ltxn, node);
-    struct lock_events ev;
-    bool stuck;
+    const struct sweep *s = arg;
 
-    x->owner.elsewhere = x->stuck_mono != 0 &&
-                         s->mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS &&
-                         (x->owner.age == LOCK_AGE_OF_JOB || MUTATED(long_wait_taken_for_cycle) ||
-                          !version_allows(s->l->o.version, FEATURE_DEADLOCK_SEARCHES));
-    if (x->owner.state != LOCK_OWNER_ACTIVE || MUTATED(circles_not_looked_for))
-        return;
-    /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */
-    if ((x->weak || x->owner.age == LOCK_AGE_OF_JOB) &&
-        (x->part.start == 0 || leader_retains_locks(s->l))) {
-        stuck = lock_is_stuck(s->l->locks, &x->owner);
-    } else {
-        bool hinders = lock_has_older_waiter(s->l->locks, &x->owner, NULL);
-
-        stuck = hinders && x->hinders;
-        x->hinders = hinders;
-    }
-    if (!stuck)
-        return;
-    lock_wound(s->l->locks, &x->owner, &ev);
-    leader_publish_locked(s->l, &ev);
+    leader_end_hindrance_locked(s->l, KEYTREE_OWNER(n, struct ltxn, node), s->mono_ns);
 }
 
 static bool is_idle_locked(struct leader *l)

@@ -55,6 +55,7 @@ struct ltxn {
     tstamp firm_until;        /* it has voted; 0: it has not */
     struct leader_wait *wait; /* parked on a lock */
     int64_t stuck_mono;       /* when its gateway said that it waits elsewhere; 0: it did not */
+    int64_t hinders_mono;     /* the tick since which `hinders` is set */
     bool weak;                /* leader_ref.weak */
     uint32_t ahead;       /* number of the last part that went ahead of its commit; 0: none has */
     bool hinders;         /* somebody older waited for it at the last tick */
@@ -414,6 +415,10 @@ void leader_list_carried_locked(const struct ltxn *x, struct forwards *io);
  * release. */
 void leader_list_carried_of_wounded_locked(struct leader *l, struct forwards *io);
 void leader_forward(struct leader *l, enum leader_news news, struct forwards *take);
+
+/* leader_probe.c: at each tick, wounds x if it has blocked an older transaction for too long (T2).
+ * At the weak levels it may do so as long as it does not wait itself. */
+void leader_end_hindrance_locked(struct leader *l, struct ltxn *x, int64_t mono_ns);
 
 /* leader_retain.c */
 /* The bound of x's vote has passed: x holds ordinary locks again, or is dropped. */

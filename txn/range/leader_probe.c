@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "txn/range/leader_int.h"
 
 /* From `first` on the probe has come by this way. */
@@ -46,4 +47,43 @@ struct leader_probe *leader_probe(struct leader *l, const struct leader_probe *p
     free(ways);
     *out_n = n;
     return next;
+}
+
+/* Probes find the cycles of transactions that are still running, so those get time to finish. */
+static int64_t patience_ns(const struct leader *l, const struct ltxn *x)
+{
+    bool is_committing = x->part.start != 0 || x->commit != NULL;
+
+    return !is_committing && version_allows(l->o.version, FEATURE_DEADLOCK_SEARCHES)
+               ? LEADER_LONG_MS * (int64_t)NS_PER_MS
+               : 0;
+}
+
+void leader_end_hindrance_locked(struct leader *l, struct ltxn *x, int64_t mono_ns)
+{
+    struct lock_events ev;
+    bool stuck;
+
+    x->owner.elsewhere = x->stuck_mono != 0 &&
+                         mono_ns - x->stuck_mono < LEADER_STUCK_MS * (int64_t)NS_PER_MS &&
+                         (x->owner.age == LOCK_AGE_OF_JOB || MUTATED(long_wait_taken_for_cycle) ||
+                          !version_allows(l->o.version, FEATURE_DEADLOCK_SEARCHES));
+    if (x->owner.state != LOCK_OWNER_ACTIVE || MUTATED(circles_not_looked_for))
+        return;
+    /* A distributed commit may wait in another tablet. Recovery ends that wait, and T32 retries. */
+    if ((x->weak || x->owner.age == LOCK_AGE_OF_JOB) &&
+        (x->part.start == 0 || leader_retains_locks(l))) {
+        stuck = lock_is_stuck(l->locks, &x->owner);
+    } else {
+        bool hinders = lock_has_older_waiter(l->locks, &x->owner, NULL);
+
+        if (!x->hinders)
+            x->hinders_mono = mono_ns;
+        stuck = hinders && x->hinders && mono_ns - x->hinders_mono >= patience_ns(l, x);
+        x->hinders = hinders;
+    }
+    if (!stuck)
+        return;
+    lock_wound(l->locks, &x->owner, &ev);
+    leader_publish_locked(l, &ev);
 }

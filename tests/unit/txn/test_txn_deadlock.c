@@ -103,6 +103,32 @@ static void cycle_is_found_among_idle_holders(void **state)
         txn_free(idle[i]);
 }
 
+/* Returns how a serializable holder's commit ends, after an older one has waited for its lock. */
+static enum status commit_after_older_waited(int64_t wait_ms, enum status older_gets)
+{
+    struct txn *older = begin_holding(0, 'b', TXN_LOCK_EXCLUSIVE);
+    struct txn *holder = begin_rw(world_space(&w, 1));
+    struct err err;
+    enum status st;
+    tstamp ts;
+
+    must(txn_lock_key(holder, bytes_str("a"), TXN_LOCK_EXCLUSIVE, &err), &err);
+    assert_int_equal(put_str(holder, "a", "1"), ST_OK);
+    txn_set_lock_timeout(older, wait_ms * NS_PER_MS);
+    assert_int_equal(txn_lock_key(older, bytes_str("a"), TXN_LOCK_EXCLUSIVE, &err), older_gets);
+    txn_free(older);
+    st = txn_commit_wait(holder, &ts, &err);
+    txn_free(holder);
+    return st;
+}
+
+static void serializable_holder_has_a_second_to_finish(void **state)
+{
+    (void)state;
+    assert_int_equal(commit_after_older_waited(700, ST_REJECT), ST_OK);
+    assert_int_equal(commit_after_older_waited(PATIENCE_S * 1000, ST_OK), ST_ABORT);
+}
+
 static void cycle_through_the_youngest_commit_ends(void **state)
 {
     struct waiter all[3];
@@ -226,6 +252,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(long_cycle_has_one_victim),
         WORLD_TEST(cycle_is_found_among_idle_holders),
+        WORLD_TEST(serializable_holder_has_a_second_to_finish),
         WORLD_TEST(cycle_through_the_youngest_commit_ends),
         WORLD_TEST(cycle_through_a_distributed_commit_ends),
         cmocka_unit_test(long_queue_hides_no_blocker),
