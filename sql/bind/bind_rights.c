@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "sql/bind/bind_access.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/load_usage.h"
 #include "sql/bind/past_reach.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/lost_rows.h"
@@ -66,7 +67,8 @@ enum status bind_check_usage(const struct binder *b, const struct object *o, boo
     struct object schema;
 
     if (catalog_is_temp(o->id) || is_restored_along(b, o) ||
-        (whose != NULL ? whose->all || kept : writer == NULL || writer->superuser))
+        (whose != NULL ? whose->all || kept : writer == NULL || writer->superuser) ||
+        (whose != NULL && load_lends_object(c, b->opts->env, o)))
         return ST_OK;
     schema = rights_schema(c, o->schema);
     return rights_check(c, whose != NULL ? whose->role : writer->role, &schema, RIGHT_USAGE, err);

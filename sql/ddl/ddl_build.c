@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "sql/bind/load_usage.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/cluster_mode.h"
@@ -473,6 +474,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
 
     (void)catalog_use_text_rules(c);
     k->owner = roles_owner_of(c, t, NULL);
+    k->owner.lender = k->lender;
     k->env = (struct func_env){.enums = &c->enums,
                                .user = &k->owner,
                                .executor = &executor,
@@ -534,6 +536,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     struct chunk k = {.mem = &row_mem,
                       .txn = c->txn,
                       .guests = &c->env->guests,
+                      .lender = load_lender_for_build(c->catalog, c->env->env, t, c->mem),
                       .limits = {c->env->deadline_mono_ns, c->env->cancel}};
     bool whole, large = false;
     const char *settings;
@@ -547,7 +550,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
         k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
     whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
-            ddl_rows_may_refuse(t, ix);
+            ddl_rows_may_refuse(t, ix) || k.lender != 0;
     if (!whole)
         TRY(ddl_has_long_keys(c, t, ix, &whole, err));
     if (whole)
@@ -576,7 +579,8 @@ enum status ddl_fill_now(struct change *c, const struct table *t, const struct i
     const char *settings;
 
     *out = false;
-    if (c->env->txn == NULL && !stored_differs_in_zone(&opts, t, ix))
+    if (c->env->txn == NULL && !stored_differs_in_zone(&opts, t, ix) &&
+        load_lender_for_build(c->catalog, c->env->env, t, c->mem) == 0)
         return index_settings_record(c, t, ix, &settings, err); /* for the job */
     return fill_in_change(c, t, ix, mode, ROWS_NOW, out, err);
 }

@@ -31,6 +31,7 @@ struct chunk {
     const struct index *index; /* the primary one: the table is rewritten */
     struct func_env env;       /* for messages, and computed columns */
     struct func_user owner;    /* as whom */
+    uint32_t lender;           /* see load_usage.h */
     struct table_rules rules;  /* these alone */
     const struct guest_factory *guests;
     struct guest *guest;        /* NULL if the rules need none */

@@ -1,5 +1,7 @@
 #include "sql/expr/author.h"
 
+#include <string.h>
+
 #include "sql/catalog/roles.h"
 
 struct author author_of(const struct catalog *c, const struct object *o,
@@ -27,12 +29,29 @@ void acting_end(struct acting a)
         (void)a.session->act_as(a.session->arg, a.outer);
 }
 
+uint32_t acting_lender(const struct func_env *env)
+{
+    const struct func_user *user = env != NULL ? env->user : NULL;
+    const struct func_catalog *session;
+
+    if (user == NULL)
+        return 0;
+    while (user->lender == 0 && user->on_behalf != NULL)
+        user = user->on_behalf;
+    session = env->catalog;
+    if (user->lender != 0 || session == NULL)
+        return user->lender;
+    return strcmp(session->setting(session->arg, "check_function_bodies"), "on") != 0 ? user->role
+                                                                                      : 0;
+}
+
 void author_enter(struct author_scope *scope, const struct func_env *env, struct author who)
 {
     scope->user = env->user != NULL ? *env->user : (struct func_user){0};
     scope->user.role = who.role;
     scope->user.current = scope->user.session = who.name;
     scope->user.superuser = false;
+    scope->user.lender = acting_lender(env);
     scope->env = *env;
     scope->env.user = &scope->user;
     scope->acting = acting_begin(env, &scope->user);

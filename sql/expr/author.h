@@ -33,6 +33,10 @@ struct acting {
 struct acting acting_begin(const struct func_env *env, const struct func_user *user);
 void acting_end(struct acting a);
 
+/* Returns the role that is loading a dump or a backup, whoever acts for it in `env`; or 0. It lends
+ * its schemas to them (sql/bind/load_usage.h). */
+uint32_t acting_lender(const struct func_env *env);
+
 struct author_scope {
     struct func_env env;
     struct func_user user;

@@ -3,6 +3,7 @@
 
 #include "base/memory_guard.h"
 #include "sql/bind/declared.h"
+#include "sql/bind/load_usage.h"
 #include "sql/catalog/collations.h"
 #include "sql/catalog/row_type.h"
 #include "sql/expr/routine_call.h"
@@ -64,6 +65,12 @@ void frame_set_type(struct pl_frame *f, unsigned slot, struct pl_type type)
     datum_set_null(&f->values[slot], type.base.type);
 }
 
+static const struct object *object_of_declared(const struct catalog *c, const struct pl_type *t)
+{
+    return catalog_object_by_id(c,
+                                t->base.domain != 0 ? t->base.domain : type_user_id(t->base.type));
+}
+
 static enum status declared_type(struct pl_frame *f, struct pl_variable *v, struct pl_type *out,
                                  struct err *err)
 {
@@ -75,6 +82,7 @@ static enum status declared_type(struct pl_frame *f, struct pl_variable *v, stru
         (!v->resolved || v->catalog_from != c->from || v->settings_version != settings)) {
         v->resolved = false;
         TRY(pl_resolve_type(c, f->host->env->path, v, &v->type, err));
+        TRY(load_check_type(c, f->host->env, object_of_declared(c, &v->type), err));
         v->resolved = true;
         v->catalog_from = c->from;
         v->settings_version = settings;

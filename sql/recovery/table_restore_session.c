@@ -48,6 +48,7 @@ static enum status open_in_database(struct restore_run *run, struct err *err)
         opts.database = database != NULL ? database->name : NULL;
     }
     TRY(session_open(run->db, &opts, &run->session, err));
+    run->session->who.shown.lender = restore_lender(r);
 out:
     catalog_unref(all);
     return st;

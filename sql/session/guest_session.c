@@ -1,6 +1,7 @@
 #include "sql/session/guest_session.h"
 
 #include "sql/catalog/roles.h"
+#include "sql/expr/author.h"
 #include "sql/session/session_int.h"
 
 void guest_adjust_run(const struct session *s, struct run_options *io)
@@ -71,6 +72,7 @@ static enum status open_guest(const struct guest_factory *f, const struct guest_
     TRY(guest_guard_path(s, c, &s->who.shown, err));
     if (s->who.shown.superuser) /* a copy of a tenant's database belongs to a superuser */
         s->who.shown.stored_author = ROLES_NO_AUTHOR;
+    s->who.shown.lender = acting_lender(request->env);
     enter_transaction(s, request);
     *out = (struct run_options){.catalog = s->catalog,
                                 .txn = s->txn,

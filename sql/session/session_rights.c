@@ -2,6 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "sql/bind/load_usage.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
@@ -397,7 +398,8 @@ bool session_may_use_schema(void *session, uint32_t id)
     if (s->env.user->superuser || s->who.by == NULL || catalog_is_temp(id))
         return true;
     schema = rights_schema(s->who.by, id);
-    return rights_check(s->who.by, s->env.user->role, &schema, RIGHT_USAGE, NULL) == ST_OK;
+    return rights_check(s->who.by, s->env.user->role, &schema, RIGHT_USAGE, NULL) == ST_OK ||
+           load_lends_schema(s->who.by, &s->env, id);
 }
 
 enum status session_split_name(const struct session *s, struct bytes text, struct arena *mem,

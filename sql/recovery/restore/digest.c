@@ -70,6 +70,7 @@ static enum status bind_indexes(struct digester *d, struct err *err)
     const struct bind_options opts = {.catalog = c, .env = &d->env, .mem = &d->mem};
 
     d->owner = roles_owner_of(c, d->t, NULL);
+    d->owner.lender = restore_lender(d->c->tables.request);
     d->env = (struct func_env){.enums = &c->enums, .user = &d->owner, .cancel = d->c->stop};
     func_env_set_time(&d->env, txn_now(d->c->space));
     return bind_computed(&opts, d->t, 0, &d->rules.computed, &d->rules.n_computed, err);

@@ -229,6 +229,7 @@ static enum status use_catalog(struct restore_loader *l, struct catalog *c_take,
         return err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_TABLE,
                        "table \"%s\" was dropped while it was being restored", o->from->name);
     l->owner = roles_owner_of(c, l->to, NULL);
+    l->owner.lender = restore_lender(o->request);
     l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
     l->has_other_rules = catalog_text_rules(c) != catalog_text_rules(o->source->all) &&
                          table_follows_text_rules(&opts, l->to);

@@ -62,6 +62,12 @@ void restore_spec_encode(struct buf *out, const struct restore_spec *r);
 enum status restore_spec_decode(struct bytes in, struct arena *mem, struct restore_spec *out,
                                 struct err *err) MRD_CHECKED;
 
+/* Returns the role whose schemas the restored tables' code may use (sql/bind/load_usage.h). */
+static inline uint32_t restore_lender(const struct restore_spec *r)
+{
+    return r->role != 0 ? r->role : CATALOG_SUPERUSER;
+}
+
 bool restore_skips(const struct restore_spec *r, uint32_t id);
 /* Returns one bit for each position of a skipped index. `t` may be NULL. */
 uint64_t restore_skipped_indexes(const struct restore_spec *r, const struct table *t);
