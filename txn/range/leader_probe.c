@@ -49,14 +49,17 @@ struct leader_probe *leader_probe(struct leader *l, const struct leader_probe *p
     return next;
 }
 
-/* Probes find the cycles of transactions that are still running, so those get time to finish. */
-static int64_t patience_ns(const struct leader *l, const struct ltxn *x)
+/* Probes find the cycles of running transactions, so a holder gets time to finish. A distributed
+ * commit sends none, and holds up the readers of its other tablets while it waits. */
+static int64_t patience_ns(struct leader *l, const struct ltxn *holder, struct txn_id waiter)
 {
-    bool is_committing = x->part.start != 0 || x->commit != NULL;
+    struct idnode *node = idmap_get(&l->txns, waiter);
 
-    return !is_committing && version_allows(l->o.version, FEATURE_DEADLOCK_SEARCHES)
-               ? LEADER_LONG_MS * (int64_t)NS_PER_MS
-               : 0;
+    if (holder->part.start != 0 || node == NULL ||
+        KEYTREE_OWNER(node, struct ltxn, node)->part.start != 0 ||
+        !version_allows(l->o.version, FEATURE_DEADLOCK_SEARCHES))
+        return 0;
+    return LEADER_LONG_MS * (int64_t)NS_PER_MS;
 }
 
 void leader_end_hindrance_locked(struct leader *l, struct ltxn *x, int64_t mono_ns)
@@ -75,11 +78,12 @@ void leader_end_hindrance_locked(struct leader *l, struct ltxn *x, int64_t mono_
         (x->part.start == 0 || leader_retains_locks(l))) {
         stuck = lock_is_stuck(l->locks, &x->owner);
     } else {
-        bool hinders = lock_has_older_waiter(l->locks, &x->owner, NULL);
+        struct conflict wait;
+        bool hinders = lock_has_older_waiter(l->locks, &x->owner, &wait);
 
         if (!x->hinders)
             x->hinders_mono = mono_ns;
-        stuck = hinders && x->hinders && mono_ns - x->hinders_mono >= patience_ns(l, x);
+        stuck = hinders && x->hinders && mono_ns - x->hinders_mono >= patience_ns(l, x, wait.by);
         x->hinders = hinders;
     }
     if (!stuck)
