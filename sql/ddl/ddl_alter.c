@@ -5,6 +5,7 @@
 #include "sql/ddl/ddl_alter.h"
 #include "base/arena_array.h"
 #include "base/check.h"
+#include "sql/catalog/oversized.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_ask.h"
@@ -51,7 +52,7 @@ void alter_set_value(struct alter *a, const struct column *c, struct bx *value)
 /* ADD COLUMN */
 
 /* A restore stores these values in every row, which it can do only within the slack. The other
- * half is for their framing, and for a row that is restored a second time. */
+ * half is for their framing. */
 static bool may_stay_missing(const struct table *t, const struct datum *added)
 {
     size_t width = 0;
@@ -110,6 +111,7 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
     struct datum *v = arena_alloc(ch->mem, sizeof *v);
     struct expr *e;
     struct bx *bound;
+    bool has_used_slack;
     enum status st = ST_OK;
 
     if (sql == NULL)
@@ -123,9 +125,12 @@ static enum status fill_column(struct alter *a, struct column *c, struct err *er
         return ST_OK;
     }
     TRY(alter_eval_default(a, c, bound, ev, v, err));
-    if (!v->null && !may_stay_missing(a->b.t, v)) {
+    if (v->null)
+        return ST_OK;
+    TRY(oversized_is_marked(ch->txn, a->b.t->id, ch->mem, &has_used_slack, err));
+    if (has_used_slack || !may_stay_missing(a->b.t, v)) {
         alter_set_value(a, c, bound);
-    } else if (!v->null) {
+    } else {
         c->missing = v;
         c->since = a->b.t->missing_until = a->old->version + 1;
     }

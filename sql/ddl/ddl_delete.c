@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/new_ids.h"
+#include "sql/catalog/oversized.h"
 #include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_protection.h"
@@ -48,8 +49,10 @@ enum status ddl_forget(struct change *c, const struct table *t, uint32_t index_i
     }
     if (catalog_is_temp(t->id))
         return ST_OK;
-    if (index_id == 0)
+    if (index_id == 0) {
         TRY(new_ids_drop(c->txn, t->id, err));
+        TRY(oversized_forget(c->txn, t->id, err));
+    }
     TRY(catalog_keep_residency(c->txn, c->catalog, t->id, index_id, c->mem, err));
 out:
     return st;

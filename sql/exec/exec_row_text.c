@@ -1,7 +1,9 @@
 #include "sql/exec/exec_row_text.h"
 
 #include "sql/bind/routine.h"
+#include "sql/catalog/oversized.h"
 #include "sql/types/text_size.h"
+#include "storage/mvcc/large_format.h"
 
 /* No value grows enough to bring a row of this stored size to the limit, unless it is nested. */
 enum { FLAT_ROW_BYTES = 4096 };
@@ -36,7 +38,9 @@ enum status write_check_row_text(const struct write_env *w, const struct datum *
     uint64_t limit = ROW_TEXT_MAX, size = 0;
     enum status st = ST_OK;
 
-    if ((stored_len <= FLAT_ROW_BYTES && is_flat(t)) || w->was_stored || surely_fits(t, row))
+    if (stored_len > LARGE_VALUE_MAX_BYTES) /* txn_put() decides whether it is allowed */
+        TRY(oversized_mark(w->txn, t->id, err));
+    if ((stored_len <= FLAT_ROW_BYTES && is_flat(t)) || surely_fits(t, row))
         return ST_OK;
     if (w->env != NULL && !routine_bodies_are_checked(w->env)) /* the load of a dump */
         limit += ROW_TEXT_SLACK;
@@ -44,8 +48,10 @@ enum status write_check_row_text(const struct write_env *w, const struct datum *
         if (!t->columns[i].hidden)
             TRY(text_size_add(&row[i], limit, &size, err));
     }
-    if (size <= limit)
+    if (size <= ROW_TEXT_MAX)
         return ST_OK;
+    if (size <= limit || w->was_stored)
+        return oversized_mark(w->txn, t->id, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                   "the text form of a row of table \"%s\" exceeds the limit of %d bytes", t->name,
                   ROW_TEXT_MAX);

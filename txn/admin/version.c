@@ -12,3 +12,8 @@ struct store_version *txn_store_version(struct txn_space *s)
 {
     return store_version_of(s->o.store);
 }
+
+const struct cluster_version *txn_version(const struct txn *t)
+{
+    return txn_cluster_version(t->s);
+}

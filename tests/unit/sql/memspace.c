@@ -1280,6 +1280,11 @@ const struct cluster_version *txn_cluster_version(struct txn_space *s)
     return &latest;
 }
 
+const struct cluster_version *txn_version(const struct txn *t)
+{
+    return txn_cluster_version(t->space);
+}
+
 enum txn_located txn_locate(struct txn_space *s, struct bytes key, struct arena *mem,
                             struct txn_location *out)
 {
