@@ -8,6 +8,7 @@
 #include "sql/bind/index_names.h"
 #include "sql/bind/named.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/row_type.h"
@@ -322,6 +323,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
             (void)err_position(err, e->pos);
         return st;
     }
+    if (b->opts->by_names && !e->konst.null && reads_settings(to))
+        binder_shared(b)->styles |= stored_literal_styles(to, e->konst.s, b->opts->env, b->mem);
     if (b->opts->by_names && type_user_id(to) != 0)
         binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched ||
                                       row_type_contains(b->opts->catalog, to, changes_meaning);

@@ -150,6 +150,7 @@ struct bind_shared {
     uint32_t watched;    /* an enum: see bind_column_reaches() */
     size_t n_labels;     /* literals of it that have been read */
     uint64_t called;     /* sums up the calls in the body that is being bound */
+    unsigned styles;     /* routine.styles of that body */
     uint64_t named;      /* sums up the types and collations that have been named */
     uint64_t name_bytes; /* the most text that the labels and names in its literals can have */
     bool lists_named;    /* see bind_column_names() */

@@ -373,10 +373,11 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
 {
     const struct bind_options *o = &body->opts;
     uint64_t called_outside = o->shared->called;
+    unsigned styles_outside = o->shared->styles;
     struct stmt_list list;
     enum status st = ST_OK;
 
-    o->shared->called = 0;
+    o->shared->called = o->shared->styles = 0;
     TRY(parse_body(o, r->object, &list, err));
     r->steps = arena_zalloc(o->mem, (list.n + 1) * sizeof *r->steps);
     for (; r->n_steps < list.n; r->n_steps++)
@@ -393,6 +394,8 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
     r->ready = true;
 out:
     o->shared->called = called_outside;
+    r->styles = o->shared->styles;
+    o->shared->styles |= styles_outside;
     if (st != ST_OK && err != NULL) {
         err->position = 0; /* it is one in the body */
         (void)err_context(err, "SQL function \"%s\"", r->object->name);
@@ -526,8 +529,10 @@ enum status routine_for(struct binder *b, const struct routine_use *use, struct 
     enum status st = ST_OK;
 
     for (*out = binder_shared(b)->routines; *out != NULL; *out = (*out)->next) {
-        if (is_for(*out, use) && (*out)->caller == role_of(b))
+        if (is_for(*out, use) && (*out)->caller == role_of(b)) {
+            binder_shared(b)->styles |= (*out)->styles;
             return ST_OK;
+        }
     }
     TRY(routine_new(b, use, out, err));
     if (b->opts->as_written)

@@ -4,6 +4,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
+#include "sql/types/type_catalog.h"
 #include "sql/types/zone_image.h"
 
 struct search {
@@ -14,6 +15,54 @@ struct search {
     bool distrusts_calls; /* any stable built-in function may read a setting */
     bool in_text;         /* of a body, whose literals each session reads anew */
 };
+
+/* The styles that change how a literal is read. A set of them has one bit for each. */
+static const struct text_style input_styles[] = {{.date_order = DATE_ORDER_DMY},
+                                                 {.date_order = DATE_ORDER_YMD},
+                                                 {.interval = INTERVAL_STANDARD}};
+enum { N_INPUT_STYLES = sizeof input_styles / sizeof input_styles[0] };
+
+static bool is_among(const struct text_style *style, unsigned styles)
+{
+    for (size_t i = 0; style != NULL && i < N_INPUT_STYLES; i++) {
+        const struct text_style *s = &input_styles[i];
+
+        if ((styles >> i & 1) != 0 &&
+            (s->date_order != DATE_ORDER_MDY ? s->date_order == style->date_order
+                                             : s->interval == style->interval))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the value in a form that can be compared, or nothing if the text is invalid. */
+static struct bytes read_in_style(enum sql_type type, struct bytes text, struct func_env env,
+                                  const struct text_style *style, struct arena *mem)
+{
+    struct datum v;
+    struct err why;
+
+    env.style = style;
+    return datum_input_typmod(type, -1, text, &env, mem, &v, &why) == ST_OK
+               ? datum_output_exact(&v, NULL, mem)
+               : bytes_str("");
+}
+
+unsigned stored_literal_styles(enum sql_type type, struct bytes text, const struct func_env *env,
+                               struct arena *mem)
+{
+    const enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
+    unsigned styles = 0;
+    struct bytes plain;
+
+    if (!type_is_record(item) && strchr("DTR", type_info(item)->category) == NULL)
+        return 0;
+    plain = read_in_style(type, text, *env, NULL, mem);
+    for (size_t i = 0; i < N_INPUT_STYLES; i++)
+        styles |= (unsigned)!bytes_eq(read_in_style(type, text, *env, &input_styles[i], mem), plain)
+                  << i;
+    return styles;
+}
 
 static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
 {
@@ -49,6 +98,8 @@ static bool body_reads_setting(struct search *s, const struct routine *r)
 {
     bool in_text = s->in_text, found;
 
+    if (is_among(s->style, r->styles))
+        return true;
     if (r->value == NULL)
         return s->suspects;
     s->in_text = r->object->function->form == BODY_STRING;
@@ -172,9 +223,11 @@ bool stored_needs_zone(const struct bx *e)
 
 bool stored_reads_time_settings(const struct bx *e)
 {
-    static const struct text_style other = {.date_form = DATE_FORM_SQL, .interval = INTERVAL_ISO};
-
-    return stored_differs_in_style(e, &other) || stored_reads_zone(e);
+    for (size_t i = 0; i < N_INPUT_STYLES; i++) {
+        if (stored_differs_in_style(e, &input_styles[i]))
+            return true;
+    }
+    return stored_reads_zone(e);
 }
 
 bool stored_may_depend_on_writer(const struct bx *e)

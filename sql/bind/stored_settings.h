@@ -11,6 +11,10 @@
 
 #include "sql/bind/bind.h"
 
+/* Returns the styles in which the literal means something else than by default, for
+ * routine.styles. Each session reads the literals of a quoted body anew. */
+unsigned stored_literal_styles(enum sql_type type, struct bytes text, const struct func_env *env,
+                               struct arena *mem);
 /* Returns whether a new computed column records the zone. That holds for every call of a user's
  * function, so that the entries match the rows whatever its body does. */
 bool stored_needs_zone(const struct bx *e);
