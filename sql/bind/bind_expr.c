@@ -474,6 +474,7 @@ static enum status bind_case(struct binder *b, struct block *k, const struct exp
     for (size_t i = 0; i < n; i++)
         x->kase.whens[i].then = thens[i + 1];
     x->kase.otherwise = thens[0];
+    shape_keep_partition(b, x, thens, n + 1);
     bx_declare(b, x);
     *out = x;
 out:
@@ -527,6 +528,7 @@ static enum status bind_form(struct binder *b, struct block *k, const struct exp
         x = bx_new(b, BX_COALESCE, type, e->pos);
         x->list.items = items;
         x->list.n = e->list.n;
+        shape_keep_partition(b, x, items, e->list.n);
     } else {
         TRY(need_order(type, err));
         TRY(bind_check_fields(b, FOR_ORDER, items[0], err));

@@ -210,7 +210,6 @@ static bool has_columns(const struct table *t, const struct shape *shape)
     return n == shape->n;
 }
 
-/* A trigger's OLD and NEW have no type, so only their fields tell that they are a partition's. */
 static bool fits_partition(const struct catalog *c, uint32_t table, const struct shape *shape)
 {
     const struct table *t = catalog_table_by_id(c, table);
@@ -224,6 +223,21 @@ static bool fits_partition(const struct catalog *c, uint32_t table, const struct
     return false;
 }
 
+static bool is_partitions_row(struct binder *b, const struct bx *row, uint32_t table)
+{
+    const struct catalog *c = b->opts->catalog;
+    const struct shape *shape = shape_of(b, row);
+    const struct table *t = catalog_table_by_id(c, shape->partition);
+
+    /* A record variable forgets the type of its value, so only the fields tell. PostgreSQL refuses
+     * to cast one that holds an anonymous record. */
+    if (shape->partition == 0)
+        return row->kind == BX_PARAM && fits_partition(c, table, shape);
+    while (t != NULL && t->id != table)
+        t = partition_parent(c, t);
+    return t != NULL;
+}
+
 /* A partition may have its table's columns in another order. Returns the fields of its row in the
  * table's order, or NULL if the orders agree. */
 static struct bx **fields_by_name(struct binder *b, struct bx *row, enum sql_type type,
@@ -233,7 +247,7 @@ static struct bx **fields_by_name(struct binder *b, struct bx *row, enum sql_typ
     struct bx **values;
 
     if (from == NULL || to == NULL || same_types(from, to) ||
-        !fits_partition(b->opts->catalog, type_user_id(type), from))
+        !is_partitions_row(b, row, type_user_id(type)))
         return NULL;
     values = arena_zalloc(b->mem, (to->n + 1) * sizeof *values);
     for (size_t i = 0; i < to->n; i++) {
@@ -466,6 +480,7 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         *out = row_of(b, values, shape_undeclared(b, (*out)->typmod), pos);
         name_row(*out, names_row_type_number(r->object));
     }
+    shape_note_partition(b, *out, r != NULL ? r->table : NULL);
     (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
     own->shape = (*out)->typmod;
     own->next = b->field_names;

@@ -2,6 +2,7 @@
  * declarations, because its values may be stored. */
 #include "base/arena_array.h"
 #include "sql/bind/bind_int.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/row_type.h"
 #include "sql/types/text_rules.h"
 
@@ -21,10 +22,23 @@ enum status too_many_fields(struct err *err)
     return ST_REJECT;
 }
 
+static int32_t intern(struct binder *b, struct shape *shape)
+{
+    struct bind_shared *all = binder_shared(b);
+
+    for (size_t i = 0; i < all->n_shapes; i++) {
+        if (bytes_eq(all->shapes[i]->record.s, shape->record.s) &&
+            all->shapes[i]->partition == shape->partition)
+            return (int32_t)i;
+    }
+    ARENA_EXTEND(b->mem, all->shapes, all->n_shapes);
+    all->shapes[all->n_shapes] = shape;
+    return (int32_t)all->n_shapes++;
+}
+
 enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
                       struct err *err)
 {
-    struct bind_shared *all = binder_shared(b);
     struct shape *shape = arena_alloc(b->mem, sizeof *shape);
     enum status st = ST_OK;
 
@@ -32,14 +46,38 @@ enum status shape_add(struct binder *b, const struct record_field *fields, size_
         return too_many_fields(err);
     *shape = (struct shape){.fields = fields, .n = n};
     TRY(record_make(fields, n, NULL, b->mem, &shape->record, err));
-    for (*out = 0; (size_t)*out < all->n_shapes; ++*out) {
-        if (bytes_eq(all->shapes[*out]->record.s, shape->record.s))
-            return ST_OK;
-    }
-    ARENA_EXTEND(b->mem, all->shapes, all->n_shapes);
-    all->shapes[all->n_shapes++] = shape;
+    *out = intern(b, shape);
 out:
     return st;
+}
+
+void shape_note_partition(struct binder *b, struct bx *row, const struct table *t)
+{
+    struct shape *shape;
+
+    if (row->type != TYPE_RECORD || t == NULL || partition_parent(b->opts->catalog, t) == NULL)
+        return;
+    shape = ARENA_COPY(b->mem, shape_at(b, row->typmod), 1, 0);
+    shape->partition = t->id;
+    row->typmod = intern(b, shape);
+}
+
+void shape_keep_partition(struct binder *b, struct bx *e, struct bx *const *values, size_t n)
+{
+    int32_t number = -1;
+
+    if (e->type != TYPE_RECORD)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        const struct shape *shape = shape_of(b, values[i]);
+
+        if (values[i]->kind == BX_CONST && values[i]->konst.null)
+            continue;
+        if (shape == NULL || shape->partition == 0 || (number >= 0 && number != values[i]->typmod))
+            return;
+        number = values[i]->typmod;
+    }
+    e->typmod = number;
 }
 
 enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,

@@ -53,14 +53,18 @@ static enum status variable_param(struct binder *b, const struct bind_variable *
     const struct object *relation =
         v->rows_of == 0 ? NULL : catalog_object_by_id(b->opts->catalog, v->rows_of);
     struct bx *x = bx_new(b, BX_PARAM, v->type, pos);
+    enum status st = ST_OK;
 
     x->param = v->slot;
     x->decl = v->decl;
     x->typmod = type_is_record(v->type) ? -1 : v->typmod;
     *out = x;
-    if (relation != NULL)
-        return shape_of_relation(b, relation, &x->typmod, err);
-    return v->type == TYPE_RECORD ? shape_of_value(b, v->value, &x->typmod, err) : ST_OK;
+    if (relation == NULL)
+        return v->type == TYPE_RECORD ? shape_of_value(b, v->value, &x->typmod, err) : ST_OK;
+    TRY(shape_of_relation(b, relation, &x->typmod, err));
+    shape_note_partition(b, x, relation->table);
+out:
+    return st;
 }
 
 static bool has_field(const struct shape *shape, const char *name)
