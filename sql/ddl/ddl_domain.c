@@ -40,26 +40,6 @@ static const char *free_name(const struct work *w)
     return name;
 }
 
-static void note_code(void *found, const struct bx *e, unsigned level)
-{
-    (void)level;
-    *(bool *)found |= (e->kind == BX_FUNC && e->func.func->routine != NULL) ||
-                      (e->kind == BX_TYPMOD && e->typmodded.domain != NULL);
-}
-
-/* A dump itself marks a check as NOT VALID if its functions cannot run during the load, because a
- * domain in an array cannot be validated. So the load cannot tell whether it was valid. */
-static void warn_in_load(const struct work *w, const char *name, const struct bx *check)
-{
-    bool runs_code = false;
-
-    bx_walk(check, note_code, &runs_code);
-    if (runs_code && !ddl_checks_bodies(w->c) && dump_is_reading(w->c->env->env))
-        ddl_notice(w->c->env, SQLSTATE_WARNING, "WARNING",
-                   "check constraint \"%s\" is restored as NOT VALID in domain \"%s\"", name,
-                   w->name);
-}
-
 static enum status add_check(struct work *w, const char *name, struct expr *e, bool not_valid,
                              struct err *err)
 {
@@ -83,8 +63,6 @@ static enum status add_check(struct work *w, const char *name, struct expr *e, b
     w->checks[w->d.n_checks] = (struct domain_check){.name = name != NULL ? name : free_name(w),
                                                      .sql = deparse_expr(copy, w->c->mem),
                                                      .not_valid = not_valid};
-    if (not_valid)
-        warn_in_load(w, w->checks[w->d.n_checks].name, bound);
     w->d.n_checks++;
 out:
     return st;
@@ -320,6 +298,11 @@ static enum status add_constraint(struct work *w, uint32_t id, const struct tabl
         return reject_at(err, k->pos, SQLSTATE_SYNTAX_ERROR,
                          "only CHECK constraints are possible for domains");
     TRY(add_check(w, k->name, k->expr, k->options.not_valid, err));
+    /* NOT DEFERRABLE is how a dump tells that the check was valid: see with_validity(). */
+    if (k->options.not_valid && k->options.fixed && !ddl_checks_bodies(w->c))
+        ddl_notice(w->c->env, SQLSTATE_WARNING, "WARNING",
+                   "check constraint \"%s\" is restored as NOT VALID in domain \"%s\"",
+                   w->checks[w->d.n_checks - 1].name, w->name);
     if (!k->options.not_valid)
         TRY(ask_tables(w->c, id, &w->checks[w->d.n_checks - 1], err));
 out:

@@ -37,12 +37,14 @@ static struct bytes not_null(const char *text)
     return text == NULL ? (struct bytes){0} : bytes_str(text);
 }
 
-/* `text` defines constraint `at` of the table or domain. */
+/* `text` defines constraint `at` of the table or domain. NOT DEFERRABLE changes nothing, also in
+ * PostgreSQL, but lets the load warn that a domain's check has lost its validity. */
 static struct bytes with_validity(const struct pg_text_source *source, const struct object *o,
                                   size_t at, const char *text)
 {
     return bytes_str(pg_dump_check_time(source->catalog, source->env, o, at) == CHECK_NEVER
-                         ? arena_printf(source->mem, "%s NOT VALID", text)
+                         ? arena_printf(source->mem, "%s%s NOT VALID", text,
+                                        o->domain != NULL ? " NOT DEFERRABLE" : "")
                          : text);
 }
 
