@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_limits.h"
 #include "sql/bind/merged.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
@@ -519,7 +520,9 @@ static void respell_case(struct citext_notes *q, struct expr *e)
 
     for (size_t i = 0; i < e->kase.n_whens; i++)
         n_hidden += compared_as(q, e->kase.arg, whens[i].when) != TYPE_UNKNOWN;
-    if (n_hidden == 0 || schema_of(q, type) == NULL)
+    if (n_hidden == 0 || schema_of(q, type) == NULL ||
+        (n_hidden < e->kase.n_whens &&
+         !citext_may_repeat(note_of(q, e->kase.arg)->bound, e->kase.n_whens)))
         return;
     for (size_t i = 0; i < e->kase.n_whens; i++)
         whens[i].when = n_hidden == e->kase.n_whens

@@ -3,6 +3,7 @@
 #include "base/arena_array.h"
 #include "base/text.h"
 #include "sql/bind/bind_int.h"
+#include "sql/bind/citext_limits.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/kept_edit.h"
@@ -642,16 +643,20 @@ const char *kept_query_show(const struct catalog *c, const struct func_env *sess
                             session->path, v);
 }
 
-enum showing { SHOW_AS_WRITTEN, SHOW_FOLDED };
+struct showing {
+    bool folds;       /* constants are computed */
+    bool keeps_forms; /* those of citext too, in a dump */
+};
 
 /* Returns the query's tree with the names of today, or NULL if it cannot be bound. */
 static struct select_stmt *shown_tree(const struct bind_options *with,
                                       const struct search_path *path, const struct view_def *v,
-                                      enum showing how, struct bound *out_bound, struct err *why)
+                                      struct showing how, struct bound *out_bound, struct err *why)
 {
     const struct catalog *c = with->catalog;
     struct arena *mem = with->mem;
-    struct bind_uses uses = {.of_query = true, .citext = citext_notes_for_dump(with, path)};
+    struct bind_uses uses = {.of_query = true,
+                             .citext = how.keeps_forms ? NULL : citext_notes_for_dump(with, path)};
     struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
     struct func_env env = *with->env;
@@ -659,7 +664,7 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     const struct select_stmt *s;
 
     opts.uses = &uses;
-    opts.as_written = how == SHOW_AS_WRITTEN;
+    opts.as_written = !how.folds;
     opts.env = &env;
     env.defers_calls = true;
     if (kept_query_parse(v, mem, &s, why) != ST_OK)
@@ -667,8 +672,9 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     stmt.select = (struct select_stmt *)(uintptr_t)s;
     if (bind_stmt(&opts, &stmt, out_bound, why) != ST_OK) {
         /* Constant conditions may have kept it within the limits when it was created. */
-        if (strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0 && how == SHOW_AS_WRITTEN)
-            return shown_tree(with, path, v, SHOW_FOLDED, out_bound, why);
+        if (strcmp(why->sqlstate, SQLSTATE_STATEMENT_TOO_COMPLEX) == 0 && !how.folds)
+            return shown_tree(with, path, v, (struct showing){true, how.keeps_forms}, out_bound,
+                              why);
         /* It may name a sequence that an earlier release has dropped, or a renamed index. */
         opts.lenient = !with->lenient && (strcmp(why->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 ||
                                           strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0);
@@ -697,7 +703,10 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     }
     /* The operators of views and policies get their schemas when pg_query.c prints this text. */
     citext_respell(uses.citext, with->params != NULL);
-    return stmt.select;
+    if (uses.citext == NULL || citext_fits_nesting(stmt.select, mem))
+        return stmt.select;
+    how.keeps_forms = true;
+    return shown_tree(with, path, v, how, out_bound, why);
 }
 
 /* Returns NULL if the query cannot be bound. */
@@ -706,7 +715,7 @@ static const char *show_select(const struct bind_options *with, const struct sea
 {
     struct arena *mem = with->mem;
     struct bound bound;
-    struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound, why);
+    struct select_stmt *s = shown_tree(with, path, v, (struct showing){0}, &bound, why);
     const char *sql;
     bool named;
 
@@ -721,7 +730,7 @@ static const char *show_target(const struct bind_options *with, const struct sea
                                const struct view_def *v, struct err *why)
 {
     struct bound bound;
-    const struct select_stmt *s = shown_tree(with, path, v, SHOW_AS_WRITTEN, &bound, why);
+    const struct select_stmt *s = shown_tree(with, path, v, (struct showing){0}, &bound, why);
 
     if (s == NULL)
         return NULL;

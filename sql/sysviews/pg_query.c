@@ -6,6 +6,7 @@
  */
 #include "base/arena_array.h"
 #include "base/text.h"
+#include "sql/bind/citext_limits.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/catalog/names.h"
@@ -622,7 +623,8 @@ static const char *view_as_written(const struct pg_text_source *from, const stru
     struct stmt_list list;
 
     if (sql_parse(bytes_str(sql), from->mem, &list, NULL) != ST_OK ||
-        !citext_qualify(from->catalog, reading_env(from), list.items[0], from->mem))
+        !citext_qualify(from->catalog, reading_env(from), list.items[0], from->mem) ||
+        !citext_fits_nesting(list.items[0]->select, from->mem))
         return sql;
     return deparse_select(list.items[0]->select, from->mem);
 }

@@ -1,5 +1,6 @@
 /* pg_trigger, information_schema.triggers and pg_get_triggerdef(). */
 #include "base/text.h"
+#include "sql/bind/citext_limits.h"
 #include "sql/bind/citext_operators.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/triggers.h"
@@ -30,7 +31,7 @@ static void respell_for_dump(struct bind_options opts, const struct object *on, 
     opts.uses = &uses;
     if (uses.citext != NULL && bind_trigger_when(&opts, on, io, &bound, NULL) == ST_OK)
         sql = citext_respell_expr(uses.citext);
-    if (sql != NULL)
+    if (sql != NULL && citext_expr_fits_nesting(sql, opts.mem))
         io->when_sql = sql;
 }
 
