@@ -436,11 +436,11 @@ struct bind_shared *binder_shared(struct binder *b);
 enum status shape_add(struct binder *b, const struct record_field *fields, size_t n, int32_t *out,
                       struct err *err) MRD_CHECKED;
 enum status too_many_fields(struct err *err);
-/* That of the rows of a table or a view, with their declarations. */
 /* If `t`, which may be NULL, is a partition, notes in the shape of an untyped row that it is t's. */
 void shape_note_partition(struct binder *b, struct bx *row, const struct table *t);
 /* Gives `e`, which is one of n values, their shape if all that are not NULL are a partition's. */
 void shape_keep_partition(struct binder *b, struct bx *e, struct bx *const *values, size_t n);
+/* That of the rows of a table or a view, with their declarations. */
 enum status shape_of_relation(struct binder *b, const struct object *o, int32_t *out,
                               struct err *err) MRD_CHECKED;
 const struct shape *shape_at(struct binder *b, int32_t number); /* NULL: -1 */
