@@ -93,6 +93,11 @@ struct restore_run {
     struct catalog *then;  /* the source's catalog of the request's database; a reference */
     struct catalog *named; /* `then` with the staged names; a reference, or NULL */
     bool *omitted;         /* for each object of `named`: it could not be created */
+    /* For each of those, bit i says that its index i is not there for the staged objects. */
+    uint64_t *omitted_indexes;
+    uint64_t *late_indexes; /* likewise: the index is built after the rows */
+    bool *is_late;          /* for each of those: see table_restore_late.h */
+    bool postpones_parts;   /* defaults and checks are printed as statements of their own */
     struct later_positions later;
     const struct last_state *last_states; /* for a copy, of each of the request's tables; or NULL */
     struct session *session; /* of the first superuser, in the database that is written */
@@ -214,7 +219,9 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err) MRD
 /* Names the tables whose expiry waits for foreign keys, and had none in the catalog `before`. */
 enum status restore_warn_of_waiting_expiry(struct restore_run *run, const struct catalog *before,
                                            struct err *err) MRD_CHECKED;
-/* Does that try again to create the indexes that were left out? */
+/* Do the restored tables or schemas get the names that they had? */
+bool restore_keeps_names(const struct restore_run *run);
+/* Does publishing try again to create the indexes that were left out? */
 bool restore_retries_indexes(const struct restore_run *run);
 /* table_restore_replace.c: WITH (replace). */
 enum status restore_replace(struct restore_run *run, struct err *err) MRD_CHECKED;

@@ -419,7 +419,7 @@ static int round_of(const struct catalog *then, const struct dependent *d)
  * defaults that its table has by then. Late objects precede turn ROUNDS. */
 static int turn_of(const struct published *p, const struct dependent *d)
 {
-    if (d->kind == DEPENDENT_INDEX &&
+    if (d->kind == DEPENDENT_INDEX && !p->is_late[d->object - p->then->objects] &&
         !restore_needs_late(p->then, d->object,
                             refs_of_part(refs_of(p->then, d->object), PART_INDEX, d->at),
                             p->is_late))
@@ -502,35 +502,48 @@ out:
     return st;
 }
 
-/* Returns the late objects that the staging area has not had. */
-static bool *find_late_objects(const struct published *p)
-{
-    struct restore_run *run = p->run;
-    bool *is_late = restore_late_objects(run, p->then, NULL);
-
-    for (size_t i = 0; i < p->then->n_objects; i++)
-        is_late[i] =
-            is_late[i] && run->omitted[catalog_object_by_id(run->named, p->then->objects[i].id) -
-                                       run->named->objects];
-    return is_late;
-}
-
-static enum status add_dependents(struct published *p, struct err *err)
+/* Adds a part of a restored object, unless the staging area had it. */
+static enum status add_own_part(const struct published *p, struct dependent d, struct err *err)
 {
     struct restore_run *run = p->run;
     struct catalog *now = NULL;
-    struct dependents all;
+    enum status st;
+
+    TRY(session_catalog(run->session, err));
+    now = catalog_ref(run->session->catalog);
+    if (!restore_lacks_part(p->then, now, &d, &run->mem))
+        goto out;
+    TRY(add_part(p, &d, err));
+    if (d.kind == DEPENDENT_RULE && d.item->policy != NULL)
+        st = restore_close_missing_policy(run, p->then, d, err);
+out:
+    catalog_unref(now);
+    return st;
+}
+
+/* Adds what the staging area could not have, and then what depended on the restored objects. */
+static enum status add_remainder(struct published *p, struct err *err)
+{
+    struct restore_run *run = p->run;
+    struct catalog *now = NULL;
+    struct dependents own, all = {0};
     bool *is_added;
     enum status st;
 
     TRY(session_catalog(run->session, err));
     now = catalog_ref(run->session->catalog); /* the list points into it */
-    all = restore_find_dependents(&run->request, p->then, now, &run->mem);
+    if (run->request.dependents)
+        all = restore_find_dependents(&run->request, p->then, now, &run->mem);
     is_added = arena_zalloc(&run->mem, all.n + 1);
-    p->is_late = find_late_objects(p);
+    p->is_late = restore_late_objects(run, p->then);
+    own = restore_late_parts(run, p->then, p->is_late);
     for (int turn = 0; turn < TURNS; turn++) {
         if (turn == ROUNDS)
             TRY(add_late_objects(p, err));
+        for (size_t i = 0; i < own.n; i++) {
+            if (turn_of(p, &own.items[i]) == turn)
+                TRY(add_own_part(p, own.items[i], err));
+        }
         for (size_t i = 0; i < all.n; i++) {
             if (turn_of(p, &all.items[i]) == turn)
                 TRY(add_in_order(p, all, i, is_added, err));
@@ -553,11 +566,12 @@ bool restore_retries_indexes(const struct restore_run *run)
     return r->n_schemas > 0 && r->new_schema[0] == '\0';
 }
 
-static bool keeps_names(const struct restore_run *run)
+bool restore_keeps_names(const struct restore_run *run)
 {
     const struct restore_spec *r = &run->request;
 
-    return r->n_schemas > 0 ? restore_retries_indexes(run) : r->new_name[0] == '\0';
+    return r->n_schemas > 0 ? restore_retries_indexes(run)
+                            : r->kind == RESTORE_TABLES && r->new_name[0] == '\0';
 }
 
 /* Returns the schema for a partition that cannot have its own place. */
@@ -584,7 +598,7 @@ static enum status move_outside_partition(struct published *p, const struct tabl
     enum status st;
 
     TRY(session_catalog(run->session, err));
-    if (!keeps_names(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
+    if (!restore_keeps_names(run) || catalog_schema(run->session->catalog, m.to.schema) == 0 ||
         is_taken(&m, m.to.schema, m.to.name)) {
         m.to.schema = spare_schema(run, t);
         for (unsigned i = 1;
@@ -596,37 +610,6 @@ static enum status move_outside_partition(struct published *p, const struct tabl
     }
     TRY(move_table(&m, err));
 out:
-    return st;
-}
-
-/* The index of a partitioned table creates those of its partitions. */
-static enum status add_missing_indexes(const struct published *p, const struct object *was,
-                                       int round, struct err *err)
-{
-    struct restore_run *run = p->run;
-    const struct table *t = was->table;
-    struct catalog *now = NULL;
-    enum status st = ST_OK;
-
-    for (size_t i = 1; i < t->n_indexes; i++) {
-        struct dependent d = {.kind = DEPENDENT_INDEX, .object = was, .at = i};
-
-        if (round_of(p->then, &d) != round)
-            break;
-        TRY(session_catalog(run->session, err));
-        catalog_unref(now);
-        d.found_in = now = catalog_ref(run->session->catalog);
-        d.now = restore_namesake(p->then, was, now, &run->mem);
-        if (d.now == NULL || table_index(d.now->table, t->indexes[i].name) != NULL ||
-            restore_skips_index(&run->request, t, &t->indexes[i]) ||
-            (dependent_index_is_inherited(p->then, t, &t->indexes[i]) &&
-             d.now->table->partition_of != 0))
-            continue;
-        d.shown = arena_printf(&run->mem, "index %s", t->indexes[i].name);
-        TRY(add_part(p, &d, err));
-    }
-out:
-    catalog_unref(now);
     return st;
 }
 
@@ -690,13 +673,8 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
     TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
-    for (int round = 0; restore_retries_indexes(run) && round < ROUNDS; round++) {
-        for (size_t i = 0; i < r->n_tables; i++)
-            TRY(add_missing_indexes(&p, catalog_object_by_id(p.then, r->tables[i].source), round,
-                                    err));
-    }
-    if (r->dependents)
-        TRY(add_dependents(&p, err));
+    if (restore_keeps_names(run))
+        TRY(add_remainder(&p, err));
 out:
     catalog_unref(p.then);
     return st;

@@ -77,6 +77,8 @@ struct dump_options restore_dump_options(struct restore_run *run)
                                  .mem = &run->mem,
                                  .carry_residency = true,
                                  .rows_follow = true,
+                                 .postpones_table_parts = run->postpones_parts,
+                                 .postpones_domain_parts = run->postpones_parts,
                                  .states_grantors = true,
                                  .distrusts_code = r->skip_check,
                                  .detach_partitions = true,
@@ -124,14 +126,51 @@ static bool may_execute(void *arg, uint32_t role, const struct object *function)
                 : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
 }
 
+static bool is_copy(const struct restore_run *run)
+{
+    return run->request.kind == RESTORE_TABLES &&
+           (run->request.new_schema[0] != '\0' || run->request.new_name[0] != '\0');
+}
+
+static void print_all(struct staged *g)
+{
+    struct restore_run *run = g->run;
+    const struct restore_spec *r = &run->request;
+    struct dump_options o = restore_dump_options(run);
+    struct session_names saved;
+    size_t n;
+    const struct object **objects = restore_named_objects(run, &n);
+
+    o.catalog = run->named;
+    o.emit = add_statement;
+    o.may_execute = may_execute;
+    o.postpones_table_parts |= is_copy(run); /* see omit_detail() */
+    o.skipped = r->skipped;
+    o.n_skipped = r->n_skipped;
+    o.arg = g;
+    g->script.n = 0;
+    session_enter_catalog(run->session, run->named, &saved);
+    if (r->kind == RESTORE_DATABASE)
+        print_database(g, &o);
+    else
+        dump_objects(&o, objects, n);
+    o.emit = add_schema_statement;
+    for (size_t i = 0; i < r->n_schemas; i++)
+        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schemas[i]));
+    session_leave_catalog(run->session, &saved);
+}
+
+static uint64_t index_bit(const struct dump_statement *statement)
+{
+    return statement->index == NULL ? 0
+                                    : UINT64_C(1) << (statement->index - statement->table->indexes);
+}
+
 enum status script_print(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
     const struct restore_spec *r = &run->request;
-    const struct object **objects;
-    size_t n;
-    struct dump_options o = restore_dump_options(run);
-    struct session_names saved;
+    bool is_outdated;
     enum status st;
 
     TRY(session_catalog(run->session, err));
@@ -142,28 +181,20 @@ enum status script_print(struct staged *g, struct err *err)
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
     TRY(staging_mend(&run->named, r, err));
     TRY(restore_omit_missing_roles(&run->named, r->source_database, g->today, err));
-    o.catalog = run->named;
-    o.emit = add_statement;
-    o.may_execute = may_execute;
-    /* See omit_detail(). */
-    o.postpones_table_parts = r->n_schemas > 0 && r->new_schema[0] != '\0';
-    o.skipped = r->skipped;
-    o.n_skipped = r->n_skipped;
-    o.arg = g;
-    run->omitted = restore_late_objects(run, run->named, g->today);
-    g->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
+    run->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
+    run->late_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     for (size_t i = 0; i < run->named->n_objects; i++)
-        g->omitted_indexes[i] = restore_skipped_indexes(r, run->named->objects[i].table);
-    objects = restore_named_objects(run, &n);
-    session_enter_catalog(run->session, run->named, &saved);
-    if (r->kind == RESTORE_DATABASE)
-        print_database(g, &o);
-    else
-        dump_objects(&o, objects, n);
-    o.emit = add_schema_statement;
-    for (size_t i = 0; i < r->n_schemas; i++)
-        dump_schema_properties(&o, catalog_object_by_id(run->named, r->schemas[i]));
-    session_leave_catalog(run->session, &saved);
+        run->omitted_indexes[i] = restore_skipped_indexes(r, run->named->objects[i].table);
+    print_all(g);
+    for (const struct dump_statement *s = g->script.items; s < g->script.items + g->script.n; s++) {
+        if (s->part == DUMP_LATE_INDEX && dump_creates_index(s))
+            run->late_indexes[s->of - run->named->objects] |= index_bit(s);
+    }
+    restore_choose_late(run, g->today);
+    is_outdated = run->postpones_parts;
+    TRY(restore_mend_generated(run, g->today, &is_outdated, err));
+    if (is_outdated)
+        print_all(g);
 out:
     return st;
 }
@@ -193,10 +224,11 @@ enum status script_recall_omitted(struct restore_run *run, struct err *err)
     return st;
 }
 
-static uint64_t index_bit(const struct dump_statement *statement)
+static struct refs refs_of_index(const struct restore_run *run,
+                                 const struct dump_statement *statement)
 {
-    return statement->index == NULL ? 0
-                                    : UINT64_C(1) << (statement->index - statement->table->indexes);
+    return refs_of_part(refs_of(run->named, statement->of), PART_INDEX,
+                        (size_t)(statement->index - statement->table->indexes));
 }
 
 bool script_is_omitted(const void *arg, const struct dump_statement *statement)
@@ -207,13 +239,15 @@ bool script_is_omitted(const void *arg, const struct dump_statement *statement)
     if (statement->of == NULL)
         return false;
     at = (size_t)(statement->of - g->run->named->objects);
-    return g->run->omitted[at] || (g->omitted_indexes[at] & index_bit(statement)) != 0;
+    return g->run->omitted[at] || (g->run->omitted_indexes[at] & index_bit(statement)) != 0 ||
+           restore_lacks_need(g->run, statement->of, statement->needs) ||
+           (statement->index != NULL &&
+            restore_lacks_need(g->run, statement->of, refs_of_index(g->run, statement)));
 }
 
 static bool passes_own_rows(const struct restore_run *run, const struct dump_statement *statement)
 {
-    const struct refs some = refs_of_part(refs_of(run->named, statement->of), PART_INDEX,
-                                          (size_t)(statement->index - statement->table->indexes));
+    const struct refs some = refs_of_index(run, statement);
     const struct copied_objects copied = restore_copied_objects(&run->request, run->named);
 
     for (size_t i = 0; i < some.n; i++) {
@@ -250,7 +284,7 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
          !(lacks_name && (g->run->request.n_schemas > 0 || is_optional(statement->of) ||
                           passes_own_rows(g->run, statement)))))
         return false;
-    g->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
+    g->run->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)
         restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
     return true;
@@ -328,21 +362,19 @@ static void omit(struct restore_run *run, const struct object *o, const char *wh
                  why);
 }
 
-/* One that admits no row takes the policy's place, because leaving out a restrictive one would show
- * more rows. */
 static void close_policy(struct restore_run *run, struct dump_statement *statement, const char *why)
 {
-    const struct object *policy = statement->policy;
-
-    restore_warn(
-        run, "policy %s of table %s admits no rows, because %s", row_policy_name(policy),
-        names_show_full(run->then, catalog_object_by_id(run->then, statement->of->id), &run->mem),
-        why);
-    statement->sql = arena_printf(&run->mem, "CREATE POLICY %s ON %s%s USING (false)",
-                                  dump_ident(row_policy_name(policy), &run->mem),
-                                  names_show_full(run->named, statement->of, &run->mem),
-                                  policy->policy->restrictive ? " AS RESTRICTIVE" : "");
+    statement->sql = restore_closed_policy(run, run->named, statement->policy, why);
     statement->policy = NULL;
+    statement->needs = (struct refs){0};
+}
+
+/* It is created at once, since only the first attempt looks for captures. */
+static void close_captured_policy(struct restore_run *run, struct dump_statement *statement,
+                                  const char *why)
+{
+    close_policy(run, statement, why);
+    statement->part = DUMP_DEFINITION;
 }
 
 /* An earlier release may have added a column that a comparison of whole rows does not take. A
@@ -413,9 +445,9 @@ enum status script_close_captured(const struct staged *g, struct err *err)
         if (s->of != NULL && is_optional(s->of) && !script_is_omitted(g, s))
             omit_if_extension_is_missing(run, s->of);
         if (s->policy != NULL && capture_in(run, s->policy).is_column)
-            close_policy(run, s, why);
+            close_captured_policy(run, s, why);
         else if (s->policy != NULL && capture_in(run, s->policy).is_gone)
-            close_policy(run, s, "a column that it uses was replaced");
+            close_captured_policy(run, s, "a column that it uses was replaced");
         else if (s->of != NULL && is_optional(s->of) && !script_is_omitted(g, s) &&
                  capture_in(run, s->of).is_column)
             omit(run, s->of, why);
@@ -456,22 +488,13 @@ static bool omit_part(const struct staged *g, const struct dump_statement *faile
     return true;
 }
 
-static bool is_type_error(const struct err *why)
-{
-    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
-           strcmp(why->sqlstate, SQLSTATE_CANNOT_COERCE) == 0 ||
-           strcmp(why->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0;
-}
-
-/* A copy has types of its own, which the originals' functions and domains do not take. And a
- * trigger's condition on whole rows may not bind with the columns that were added after it. What
- * completes an omitted detail then finds nothing. */
+/* A copy has types of its own, which the originals' functions and domains do not take, and it is
+ * the way to the rows if a detail no longer binds. And a trigger's condition on whole rows may not
+ * bind with the columns that were added after it. What completes an omitted detail then finds
+ * nothing. */
 static bool omit_detail(const struct staged *g, const struct dump_statement *failed,
                         const struct err *why)
 {
-    const struct restore_spec *r = &g->run->request;
-    bool is_copy =
-        r->kind == RESTORE_TABLES && (r->new_schema[0] != '\0' || r->new_name[0] != '\0');
     bool is_conditional_trigger =
         (bytes_starts(bytes_str(failed->sql), bytes_str("CREATE TRIGGER ")) ||
          bytes_starts(bytes_str(failed->sql), bytes_str("CREATE CONSTRAINT TRIGGER "))) &&
@@ -482,11 +505,13 @@ static bool omit_detail(const struct staged *g, const struct dump_statement *fai
         return false;
     for (const struct dump_statement *s = g->script.items; s < failed; s++)
         follows_omitted |= s->is_detail && s->sql[0] == '\0';
-    if ((is_copy && is_type_error(why)) || (is_conditional_trigger && cannot_compare_rows(why)))
-        restore_warn(g->run, "the %s cannot have %s: %s", is_copy ? "copy" : "restored table",
-                     restore_on_one_line(g->run, failed->sql),
-                     restore_on_one_line(g->run, why->msg));
-    else if (!follows_omitted || strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) != 0)
+    follows_omitted = follows_omitted && strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0;
+    if (is_copy(g->run) ? script_does_not_bind(why) && !follows_omitted
+                        : is_conditional_trigger && cannot_compare_rows(why))
+        restore_warn(
+            g->run, "the %s cannot have %s: %s", is_copy(g->run) ? "copy" : "restored table",
+            restore_on_one_line(g->run, failed->sql), restore_on_one_line(g->run, why->msg));
+    else if (!follows_omitted)
         return false;
     g->script.items[failed - g->script.items].sql = "";
     return true;

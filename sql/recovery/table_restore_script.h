@@ -17,8 +17,6 @@ struct staged {
     struct {
         ARRAY_OF(struct dump_statement)
     } script;
-    /* For each object of `run->named`, bit i says that its index i could not be created. */
-    uint64_t *omitted_indexes;
     struct catalog *today; /* when the script was printed; a reference */
 };
 

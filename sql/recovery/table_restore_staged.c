@@ -16,6 +16,7 @@
 #include "sql/exec/exec_write.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
+#include "sql/recovery/table_restore_late.h"
 #include "sql/recovery/table_restore_pieces.h"
 #include "sql/recovery/table_restore_script.h"
 #include "sql/session/guest_session.h"
@@ -93,6 +94,40 @@ static size_t end_of_transaction(const struct staged *g, size_t from)
     return to;
 }
 
+/* Only the steps after the rows are repeated by a later attempt. */
+static bool was_run_before(const struct script_part *part, const struct err *why)
+{
+    return part->stage == AFTER_ROWS && strcmp(why->sqlstate, SQLSTATE_DUPLICATE_OBJECT) == 0;
+}
+
+/* Runs the statements, apart from those that fail and can be left out. */
+static enum status run_part(struct script_part *part, struct err *err)
+{
+    enum status st;
+
+    do
+        st = restore_in_transaction(part->g->run, script_run_part, part, err);
+    while (st == ST_REJECT && !was_run_before(part, err) && script_omit_failed(part, err));
+    return st;
+}
+
+static void advise(const struct restore_run *run, const struct dump_statement *failed,
+                   struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+
+    if (run->warnings.len > 0) /* the likely cause */
+        (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
+                       (const char *)run->warnings.ptr);
+    else if (err->hint[0] == '\0' && failed != NULL && failed->of != NULL &&
+             failed->of->table != NULL)
+        (void)err_hint(err, "Change what the definition uses back to how it was, or %s.",
+                       r->kind == RESTORE_DATABASE || !restore_keeps_names(run)
+                           ? "restore the rest of its schema WITH (skip = ...)"
+                           : "restore a copy AS another name, which can do without a check, "
+                             "default or trigger");
+}
+
 static enum status create_objects(const struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -100,17 +135,12 @@ static enum status create_objects(const struct staged *g, struct err *err)
     struct script_part part = {.g = g, .stage = BEFORE_ROWS};
     enum status st = ST_OK;
 
-    run->warnings = bytes_str("");
     TRY(script_close_captured(g, err));
     for (; part.from < g->script.n; part.from = part.to) {
         part.to = end_of_transaction(g, part.from);
-        do
-            st = restore_in_transaction(run, script_run_part, &part, err);
-        while (st == ST_REJECT && script_omit_failed(&part, err));
-        if (st == ST_REJECT && script_does_not_bind(err) &&
-            run->warnings.len > 0) /* the likely cause */
-            (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
-                           (const char *)run->warnings.ptr);
+        st = run_part(&part, err);
+        if (st == ST_REJECT && script_does_not_bind(err))
+            advise(run, part.failed, err);
         TRY(st);
     }
     run->guard.has_bound = true;
@@ -300,11 +330,15 @@ out:
 static enum status add_late_part(const struct staged *g, const struct dump_statement *statement,
                                  struct err *err)
 {
-    enum status st = statement->constraint != NULL
-                         ? add_constraint(g, statement, err)
-                         : restore_in_transaction(g->run, run_one,
-                                                  arena_strdup(&g->run->mem, statement->sql), err);
+    size_t at = (size_t)(statement - g->script.items);
+    struct script_part part = {.g = g, .stage = AFTER_ROWS, .from = at, .to = at + 1};
+    enum status st;
 
+    if (statement->part == DUMP_AFTER_INDEX && script_is_omitted(g, statement))
+        return ST_OK;
+    st = statement->constraint != NULL ? add_constraint(g, statement, err) : run_part(&part, err);
+    if (st == ST_REJECT && statement->constraint == NULL && was_run_before(&part, err))
+        return ST_OK;
     return st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ? ST_OK : st;
 }
 
@@ -399,6 +433,8 @@ static enum status run_last_part(struct restore_run *run, void *arg, struct err 
     enum status st;
 
     TRY(script_run_part(run, part, err));
+    if (!restore_keeps_names(run))
+        TRY(restore_give_up_parts(run, err));
     if (run->request.inert)
         TRY(restore_make_inert(run, err));
     if (run->request.kind == RESTORE_TABLES)
@@ -411,11 +447,13 @@ out:
 
 static enum status publish_tables(struct restore_run *run, void *part, struct err *err)
 {
+    const uint64_t n_rows = run->n_rows;
     enum status st;
 
     TRY(run_last_part(run, part, err));
     TRY(restore_save(run, run->session->txn, PHASE_DONE, err));
 out:
+    run->n_rows = n_rows; /* another try loads the late materialized views again */
     return st;
 }
 
@@ -476,6 +514,7 @@ enum status restore_staged(struct restore_run *run, struct err *err)
     enum status st;
 
     if (run->phase == PHASE_CREATE) {
+        run->warnings = bytes_str("");
         job_task_progress(run->task, 0, "the creation of the schema");
         TRY(job_task_transact(run->task, create_staging, run, err));
     }

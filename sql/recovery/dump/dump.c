@@ -61,6 +61,12 @@ void dump_emit_buf(const struct dumper *d, struct buf *sql_take)
                &(struct dump_statement){.sql = buf_finish(sql_take, d->mem), .of = *d->current});
 }
 
+void dump_emit_as(const struct dumper *d, struct dump_statement statement, const char *sql)
+{
+    statement.sql = sql;
+    d->o->emit(d->o->arg, &statement);
+}
+
 bool dump_is_printed(const struct dumper *d, uint32_t id)
 {
     const struct object *o = catalog_object_by_id(d->catalog, id);
@@ -172,10 +178,15 @@ static bool is_left_with_parent(const struct dumper *d, const struct object *o,
     return trigger != NULL && trigger->trigger->inherited;
 }
 
-static void emit_detail(const struct dumper *d, const char *sql)
+/* A view waits as a whole for what it names, so only the rules of tables have needs. */
+static struct dump_statement about_rule(const struct dumper *d, const struct object *o,
+                                        const struct object *rule)
 {
-    d->o->emit(d->o->arg,
-               &(struct dump_statement){.sql = sql, .of = *d->current, .is_detail = true});
+    struct dump_statement s =
+        dump_about(d, o, o->table != NULL ? refs_of(d->catalog, rule) : (struct refs){0});
+
+    s.is_detail = rule->trigger != NULL;
+    return s;
 }
 
 static void put_triggers(const struct dumper *d, const struct object *o)
@@ -184,7 +195,8 @@ static void put_triggers(const struct dumper *d, const struct object *o)
 
     for (size_t i = 0; i < all.n; i++) {
         if (!all.items[i]->trigger->inherited)
-            emit_detail(d, arena_strdup(d->mem, pg_trigger_text(&d->text, all.items[i])));
+            dump_emit_as(d, about_rule(d, o, all.items[i]),
+                         arena_strdup(d->mem, pg_trigger_text(&d->text, all.items[i])));
     }
 }
 
@@ -219,10 +231,11 @@ static void complete_triggers(const struct dumper *d, const struct object *o)
         if (is_left_with_parent(d, o, t))
             continue;
         if (t->trigger->state != TRIGGER_ON_ORIGIN)
-            emit_detail(d, dump_trigger_state(d->catalog, o, t, d->mem));
+            dump_emit_as(d, about_rule(d, o, t), dump_trigger_state(d->catalog, o, t, d->mem));
         if (text != NULL)
-            emit_detail(d, arena_printf(d->mem, "COMMENT ON TRIGGER %s ON %s IS %s", name,
-                                        dump_name(d, o), text));
+            dump_emit_as(d, about_rule(d, o, t),
+                         arena_printf(d->mem, "COMMENT ON TRIGGER %s ON %s IS %s", name,
+                                      dump_name(d, o), text));
     }
 }
 
@@ -236,14 +249,15 @@ static void put_row_security(const struct dumper *d, const struct object *o)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s FORCE ROW LEVEL SECURITY", dump_name(d, o));
     for (size_t i = 0; i < all.n; i++) {
         const char *text = dump_comment(d, all.items[i]->id, "");
+        struct dump_statement creation = about_rule(d, o, all.items[i]);
 
-        d->o->emit(d->o->arg,
-                   &(struct dump_statement){.sql = pg_policy_text(&d->text, all.items[i]),
-                                            .of = o,
-                                            .policy = all.items[i]});
+        creation.policy = all.items[i];
+        dump_emit_as(d, creation, pg_policy_text(&d->text, all.items[i]));
         if (text != NULL)
-            dump_emit(d, DUMP_DEFINITION, "COMMENT ON POLICY %s ON %s IS %s",
-                      dump_ident(row_policy_name(all.items[i]), d->mem), dump_name(d, o), text);
+            dump_emit_as(d, about_rule(d, o, all.items[i]),
+                         arena_printf(d->mem, "COMMENT ON POLICY %s ON %s IS %s",
+                                      dump_ident(row_policy_name(all.items[i]), d->mem),
+                                      dump_name(d, o), text));
     }
 }
 

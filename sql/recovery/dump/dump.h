@@ -10,6 +10,7 @@
 #ifndef MRD_SQL_DUMP_H
 #define MRD_SQL_DUMP_H
 
+#include "sql/bind/refs.h"
 #include "sql/catalog/catalog.h"
 #include "sql/func/func.h"
 
@@ -17,7 +18,7 @@ enum dump_part {
     DUMP_DEFINITION,  /* everything that is not listed below */
     DUMP_FOREIGN_KEY, /* adds `constraint` to `table`, or comments on it */
     DUMP_LATE_INDEX,  /* with `rows_follow`: of an `index` whose functions may read tables */
-    DUMP_AFTER_INDEX, /* sets a default of `table`, or adds `constraint`, that names one */
+    DUMP_AFTER_INDEX, /* its `needs` include such an index */
     DUMP_EXPIRY,      /* sets a table's ttl */
     DUMP_DATABASE     /* the database's own privileges, settings and publications */
 };
@@ -30,6 +31,9 @@ struct dump_statement {
     const struct index *index;
     const struct object *of;     /* what it creates or completes; may be NULL for other parts */
     const struct object *policy; /* the one that it creates; or NULL */
+    /* The references of the default, check, trigger or policy of `of` that it is about. For the
+     * attachment of an index, that to the partition's. */
+    struct refs needs;
     bool is_detail; /* it is about a trigger, default or check, without which the rows can exist */
     bool is_stand_in; /* a later CREATE OR REPLACE gives the function or view its query */
 };

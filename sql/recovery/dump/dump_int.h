@@ -99,6 +99,9 @@ void dump_expiry(const struct dumper *d, const struct object *o);
 /* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
 bool dump_is_attached(const struct dumper *d, const struct table *t);
 bool dump_omits_key(const struct dumper *d, const struct foreign_key *key);
+/* Returns a statement, without its text, about a part of `o` that has these references. */
+struct dump_statement dump_about(const struct dumper *d, const struct object *o, struct refs needs);
+void dump_emit_as(const struct dumper *d, struct dump_statement statement, const char *sql);
 void dump_add_constraint(const struct dumper *d, const struct object *o, const struct constraint *k,
                          struct dump_statement statement);
 void dump_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,

@@ -274,12 +274,36 @@ static void add_domain_part(const struct dumper *d, const struct object *o, size
     bool *postponed = &d->postponed[dump_index_of(d, o)][part];
 
     if (*postponed && part == 0)
-        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
-                  pg_domain_default_text(&d->text, o->domain));
+        dump_emit_as(d, dump_about(d, o, refs_of_part(refs_of(d->catalog, o), PART_DEFAULT, 0)),
+                     arena_printf(d->mem, "ALTER DOMAIN %s SET DEFAULT %s", dump_name(d, o),
+                                  pg_domain_default_text(&d->text, o->domain)));
     else if (*postponed)
-        dump_emit(d, DUMP_DEFINITION, "ALTER DOMAIN %s ADD %s", dump_name(d, o),
-                  domain_check_text(d, o->domain, part - 1));
+        dump_emit_as(
+            d, dump_about(d, o, refs_of_part(refs_of(d->catalog, o), PART_CONSTRAINT, part - 1)),
+            arena_printf(d->mem, "ALTER DOMAIN %s ADD %s", dump_name(d, o),
+                         domain_check_text(d, o->domain, part - 1)));
     *postponed = false;
+}
+
+void dump_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
+                             const char *name, struct dump_statement statement)
+{
+    const char *text = dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, id));
+
+    if (text == NULL)
+        return;
+    statement.sql = arena_printf(d->mem, "COMMENT ON CONSTRAINT %s ON %s IS %s",
+                                 dump_ident(name, d->mem), dump_name(d, o), text);
+    d->o->emit(d->o->arg, &statement);
+}
+
+void dump_add_constraint(const struct dumper *d, const struct object *o, const struct constraint *k,
+                         struct dump_statement statement)
+{
+    statement.sql =
+        arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
+                     dump_ident(k->name, d->mem), pg_constraint_text(&d->text, o->table, k));
+    d->o->emit(d->o->arg, &statement);
 }
 
 void dump_ready_domain_parts(const struct dumper *d, const struct object *o)

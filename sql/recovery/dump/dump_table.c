@@ -1,4 +1,5 @@
 /* A table: its columns, keys, indexes, constraints, policies and options. */
+#include "base/arena_array.h"
 #include "base/text.h"
 #include "placement/core/policy.h"
 #include "sql/bind/routine.h"
@@ -361,27 +362,6 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     }
 }
 
-void dump_constraint_comment(const struct dumper *d, const struct object *o, uint32_t id,
-                             const char *name, struct dump_statement statement)
-{
-    const char *text = dump_comment(d, o->id, arena_printf(d->mem, COMMENT_OF_CONSTRAINT, id));
-
-    if (text == NULL)
-        return;
-    statement.sql = arena_printf(d->mem, "COMMENT ON CONSTRAINT %s ON %s IS %s",
-                                 dump_ident(name, d->mem), dump_name(d, o), text);
-    d->o->emit(d->o->arg, &statement);
-}
-
-void dump_add_constraint(const struct dumper *d, const struct object *o, const struct constraint *k,
-                         struct dump_statement statement)
-{
-    statement.sql =
-        arena_printf(d->mem, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
-                     dump_ident(k->name, d->mem), pg_constraint_text(&d->text, o->table, k));
-    d->o->emit(d->o->arg, &statement);
-}
-
 static bool is_late(const struct dumper *d, const struct object *o, const struct index *ix)
 {
     return (d->late_indexes[dump_index_of(d, o)] >> (ix - o->table->indexes) & 1) != 0;
@@ -456,10 +436,7 @@ static struct dump_statement about_index(const struct dumper *d, const struct ob
 static void emit_for_index(const struct dumper *d, const struct object *o, const struct index *ix,
                            const char *sql)
 {
-    struct dump_statement statement = about_index(d, o, ix);
-
-    statement.sql = sql;
-    d->o->emit(d->o->arg, &statement);
+    dump_emit_as(d, about_index(d, o, ix), sql);
 }
 
 bool dump_creates_index(const struct dump_statement *s)
@@ -636,25 +613,29 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
 }
 
+struct dump_statement dump_about(const struct dumper *d, const struct object *o, struct refs needs)
+{
+    for (size_t i = 0; i < needs.n; i++) {
+        const struct index *ix = ref_index(d->catalog, o, &needs.items[i]);
+
+        if (ix != NULL && is_late(d, ref_target(d->catalog, o, &needs.items[i]), ix))
+            return (struct dump_statement){.part = DUMP_AFTER_INDEX, .of = o, .needs = needs};
+    }
+    return (struct dump_statement){.of = o, .needs = needs};
+}
+
 /* Returns the statement, without its text, for a default or check. */
 static struct dump_statement about_part(const struct dumper *d, const struct object *o,
                                         enum ref_part part, size_t at)
 {
-    const struct refs some = refs_of_part(refs_of(d->catalog, o), part, at);
+    struct dump_statement s = dump_about(d, o, refs_of_part(refs_of(d->catalog, o), part, at));
 
-    for (size_t i = 0; i < some.n; i++) {
-        const struct index *ix = ref_index(d->catalog, o, &some.items[i]);
-
-        if (ix != NULL && is_late(d, ref_target(d->catalog, o, &some.items[i]), ix))
-            return (struct dump_statement){
-                .part = DUMP_AFTER_INDEX,
-                .table = o->table,
-                .constraint = part == PART_CONSTRAINT ? &o->table->constraints[at] : NULL,
-                .of = o};
+    s.is_detail = part == PART_DEFAULT || o->table->constraints[at].kind == CONSTRAINT_CHECK;
+    if (s.part == DUMP_AFTER_INDEX && part == PART_CONSTRAINT) {
+        s.table = o->table;
+        s.constraint = &o->table->constraints[at];
     }
-    return (struct dump_statement){.of = part == PART_DEFAULT ? o : NULL,
-                                   .is_detail = part == PART_DEFAULT ||
-                                                o->table->constraints[at].kind == CONSTRAINT_CHECK};
+    return s;
 }
 
 static void set_default(const struct dumper *d, const struct object *o, size_t i)
@@ -727,12 +708,17 @@ static void attach_indexes(const struct dumper *d, const struct object *o)
 
     for (size_t i = 0; i < n; i++) {
         const struct index *own = partition_index(o->table, above[i]);
+        const struct ref need = {.form = REF_INDEX_NAME,
+                                 .name = names_show_index(o->table, own, d->mem)};
+        struct dump_statement s = about_index(d, parent, above[i]);
 
+        s.part = is_late(d, o, own) ? DUMP_LATE_INDEX : s.part;
+        s.needs = (struct refs){ARENA_COPY(d->mem, &need, 1, 0), 1};
         if (is_printed_now(d, parent->table, above[i]))
-            emit_for_index(d, parent, above[i],
-                           arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
-                                        names_show_index(parent->table, above[i], d->mem),
-                                        names_show_index(o->table, own, d->mem)));
+            dump_emit_as(d, s,
+                         arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
+                                      names_show_index(parent->table, above[i], d->mem),
+                                      need.name));
     }
 }
 

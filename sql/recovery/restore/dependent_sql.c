@@ -33,6 +33,10 @@ static const char *default_sql(const struct dependent *d, const struct pg_text_s
     struct table of_view = {.name = d->object->name};
     const struct table *t = d->object->table != NULL ? d->object->table : &of_view;
 
+    if (d->object->domain != NULL)
+        return arena_printf(text->mem, "ALTER DOMAIN %s SET DEFAULT %s",
+                            names_show_full(text->catalog, d->object, text->mem),
+                            pg_domain_default_text(text, d->object->domain));
     of_view.columns = object_columns(d->object, &of_view.n_columns);
     return arena_printf(text->mem, "ALTER %s %s ALTER COLUMN %s SET DEFAULT %s",
                         t == &of_view ? "VIEW" : "TABLE ONLY",

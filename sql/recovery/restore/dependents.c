@@ -280,23 +280,38 @@ static void add_rule(struct search *s, const struct ref_link *l, struct dependen
     add_missing(s, l, d, is != NULL ? compare_ids(rule->id, is->id) : NAMESAKE_NONE);
 }
 
+static bool is_in_part(const struct ref *r)
+{
+    return r->part >= PART_COLUMN && r->part <= PART_INDEX;
+}
+
 /* Names what has the reference, which is missing and cannot be restored. */
 static void add_lost(struct search *s, const struct ref_link *l, const char *why)
 {
+    static const char *const nouns[] = {[PART_COLUMN] = "column",
+                                        [PART_DEFAULT] = "the default of column",
+                                        [PART_GENERATED] = "column",
+                                        [PART_CONSTRAINT] = "constraint",
+                                        [PART_INDEX] = "index"};
     const struct object *from = l->from;
     bool is_rule = from->policy != NULL || from->trigger != NULL;
     const struct object *o = is_rule ? catalog_object_by_id(s->then, from->schema) : from;
-    struct dependent d = {
-        .kind = DEPENDENT_LOST, .object = o, .why_lost = why, .shown = shown(s, o)};
+    struct dependent d = {.kind = DEPENDENT_LOST,
+                          .object = o,
+                          .at = l->ref->at,
+                          .is_index = l->ref->part == PART_INDEX,
+                          .why_lost = why,
+                          .shown = shown(s, o)};
 
     if (is_rule)
         d.shown = arena_printf(s->mem, "%s %s of %s", from->policy != NULL ? "policy" : "trigger",
                                dependent_rule_name(from), d.shown);
-    else if (o->table != NULL && (l->ref->part == PART_CONSTRAINT || l->ref->part == PART_INDEX))
-        d.shown =
-            arena_printf(s->mem, "%s %s of %s", l->ref->part == PART_INDEX ? "index" : "constraint",
-                         ddl_part_name(o, l->ref), d.shown);
-    else if (object_query(o) == NULL && o->function == NULL)
+    else if (d.is_index || (o->table != NULL && o->table->query == NULL && is_in_part(l->ref)))
+        d.shown = arena_printf(s->mem, "%s %s of %s", nouns[l->ref->part], ddl_part_name(o, l->ref),
+                               d.shown);
+    else if (object_query(o) != NULL || o->function != NULL)
+        d.is_whole = true;
+    else
         return;
     add(s, d);
 }
@@ -314,14 +329,8 @@ static void add_users_of_column(struct search *s, const struct table *t, const s
         if (l->ref->column != c->id || restore_spec_has(s->r, l->from->id))
             continue;
         add_lost(s, l, why);
-        if (generated == c)
-            continue;
-        add(s, (struct dependent){.kind = DEPENDENT_LOST,
-                                  .object = l->from,
-                                  .why_lost = why,
-                                  .shown = arena_printf(s->mem, "column %s of %s", generated->name,
-                                                        shown(s, l->from))});
-        add_users_of_column(s, t, generated);
+        if (generated != c)
+            add_users_of_column(s, t, generated);
     }
 }
 
@@ -497,7 +506,7 @@ static void add_referrer(struct search *s, const struct ref_link *l)
 {
     bool is_rule = l->from->policy != NULL || l->from->trigger != NULL;
     const struct object *o = is_rule ? catalog_object_by_id(s->then, l->from->schema) : l->from;
-    bool is_part = !is_rule && l->ref->part >= PART_COLUMN && l->ref->part <= PART_INDEX;
+    bool is_part = !is_rule && is_in_part(l->ref);
     struct dependent d;
 
     /* A constraint trigger is dropped with the table that its FROM names. */
@@ -517,11 +526,13 @@ static void add_referrer(struct search *s, const struct ref_link *l)
     } else if (d.now != NULL && l->ref->part == PART_CONSTRAINT) {
         add_domain_check(s, l, d);
     } else if (d.now == NULL && o->table != NULL && o->table->query == NULL &&
-               (is_rule || l->ref->part == PART_CONSTRAINT)) {
+               (is_rule || (is_part && !is_in_partition_key(s, l)))) {
         add_lost(s, l, "its table does not exist");
+        if (is_part && (l->ref->part == PART_COLUMN || l->ref->part == PART_GENERATED))
+            add_users_of_column(s, o->table, &o->table->columns[l->ref->at]);
     } else if (!is_rule && (object_query(o) != NULL || o->function != NULL || o->domain != NULL ||
                             (d.now == NULL && is_in_partition_key(s, l)))) {
-        add_missing(s, l, (struct dependent){.object = o, .shown = shown(s, o)},
+        add_missing(s, l, (struct dependent){.object = o, .is_whole = true, .shown = shown(s, o)},
                     d.now != NULL ? compare_ids(o->id, d.now->id) : NAMESAKE_NONE);
     }
 }
@@ -571,8 +582,8 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
-/* All that names a lost index is lost too. So is a relation with rows that names any, because rows
- * are loaded before the index comes back. */
+/* All that names a lost index is lost too. So is a table whose partition key names any, because its
+ * rows are loaded before the index comes back. */
 static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix,
                                 bool is_lost)
 {
@@ -583,7 +594,8 @@ static void add_index_referrers(struct search *s, const struct table *t, const s
             add_referrer(s, l);
     }
     for (struct dependent *d = s->found.items + first; d < s->found.items + s->found.n; d++) {
-        if (!is_lost && (d->kind != DEPENDENT_OBJECT || d->object->table == NULL))
+        if (!is_lost && (d->kind != DEPENDENT_OBJECT || d->object->table == NULL ||
+                         object_is_matview(d->object)))
             continue;
         d->kind = DEPENDENT_LOST;
         d->why_lost = arena_printf(s->mem, "it names index %s, which %s", ix->name,
@@ -726,8 +738,7 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         if (d->is_index)
             add_index_referrers(&s, d->object->table, &d->object->table->indexes[d->at],
                                 d->kind == DEPENDENT_LOST);
-        else if (d->now == NULL && (d->kind == DEPENDENT_OBJECT || d->object->table == NULL ||
-                                    object_is_matview(d->object)))
+        else if (d->is_whole)
             add_referrers(&s, d->object->id);
     }
     for (size_t i = 0; i < r->n_schemas; i++) {

@@ -32,6 +32,7 @@ struct dependent {
         *item;            /* the rule, the member of the publication, or the partition; else NULL */
     size_t at;            /* the position of a column, constraint or index */
     bool is_index;        /* also if it is lost */
+    bool is_whole;        /* it is `object` itself, also if that is lost */
     const char *shown;    /* "policy p of table public.t" */
     const char *why_lost; /* may be NULL */
     struct qual_name

@@ -398,18 +398,32 @@ out:
     return st;
 }
 
+static enum status write_rows(struct restore_loader *l, struct txn *t, struct err *err)
+{
+    struct datum **rows;
+    enum status st;
+
+    arena_reset(&l->rows_mem);
+    rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
+    func_env_set_time(&l->env, txn_id_of(t).start);
+    TRY(make_rows(l, t, rows, err));
+    l->has_stale_oids |= l->mapping.oids.has_missed;
+    TRY(insert_rows(l, t, rows, err));
+    if (l->checks_rows)
+        TRY(check_rows(l, t, rows, err));
+out:
+    return st;
+}
+
 static enum status insert_batch(struct txn *t, void *arg, struct err *err)
 {
     struct restore_loader *l = arg;
     const struct restore_load_options *o = l->o;
     struct txn_schema_lease lease;
-    struct datum **rows;
     enum status st;
 
-    arena_reset(&l->rows_mem);
     ASSERT(l->batch.n > 0); /* RT2: the fence is part of saving its last key */
     ASSERT((o->save != NULL) != (o->version != 0));
-    rows = arena_alloc(&l->rows_mem, l->batch.n * sizeof *rows);
     TRY(follow_catalog(l, &lease, err));
     if (o->version != 0 && l->to->version != o->version && !MUTATED(restore_piece_unbounded))
         return err_set(err, ST_RETRY, SQLSTATE_SERIALIZATION_FAILURE,
@@ -417,12 +431,7 @@ static enum status insert_batch(struct txn *t, void *arg, struct err *err)
     (void)txn_set_schema(t, &lease); /* it refuses only read-only transactions */
     txn_in_background(t);
     txn_allow_slack(t);
-    func_env_set_time(&l->env, txn_id_of(t).start);
-    TRY(make_rows(l, t, rows, err));
-    l->has_stale_oids |= l->mapping.oids.has_missed;
-    TRY(insert_rows(l, t, rows, err));
-    if (l->checks_rows)
-        TRY(check_rows(l, t, rows, err));
+    TRY(write_rows(l, t, err));
     if (o->save != NULL)
         TRY(o->save(o->arg, t, l->batch.items[l->batch.n - 1].key, l->n_rows + l->batch.n, err));
 out:
@@ -518,6 +527,27 @@ enum status restore_load(const struct restore_load_options *o, struct restore_lo
 
     while (st == ST_OK && !l->at_end)
         st = restore_loader_step(l, out, err);
+    restore_loader_free(l);
+    return st;
+}
+
+enum status restore_load_in(const struct restore_load_options *o, struct txn *t,
+                            struct restore_loaded *out, struct err *err)
+{
+    struct restore_loader *l = NULL;
+    enum status st;
+
+    TRY(restore_loader_new(o, &l, err));
+    TRY(use_catalog(l, catalog_ref(o->known), err));
+    for (; !l->at_end; l->n_rows += l->batch.n) {
+        TRY(read_batch(l, err));
+        if (l->batch.n > 0)
+            TRY(write_rows(l, t, err));
+    }
+    *out = (struct restore_loaded){l->n_rows, l->has_stale_oids, .at_end = true};
+out:
+    if (l != NULL)
+        place_hide_values(o->known, o->to, st, err);
     restore_loader_free(l);
     return st;
 }

@@ -49,7 +49,12 @@ struct restore_loaded {
 enum status restore_load(const struct restore_load_options *o, struct restore_loaded *out,
                          struct err *err) MRD_CHECKED;
 
-/* The same, one batch at a time. The options must outlive the loader. */
+/* Loads a table that only the open transaction `t` has, whose catalog is `known`. It uses neither
+ * `version` nor `save`. */
+enum status restore_load_in(const struct restore_load_options *o, struct txn *t,
+                            struct restore_loaded *out, struct err *err) MRD_CHECKED;
+
+/* Like restore_load(), one batch at a time. The options must outlive the loader. */
 struct restore_loader;
 enum status restore_loader_new(const struct restore_load_options *o, struct restore_loader **out,
                                struct err *err) MRD_CHECKED;

@@ -421,6 +421,30 @@ out:
     return st;
 }
 
+enum status staging_keep_values(struct catalog **io_named, const struct restore_spec *r,
+                                uint32_t table, size_t column, struct err *err)
+{
+    struct catalog *named = *io_named, *all = catalog_of_database(named, 0);
+    struct object edited = *catalog_object_by_id(all, table);
+    struct table t = *edited.table;
+    struct edits edits = {0};
+    struct column *columns;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    t.columns = columns = ARENA_COPY(&mem, t.columns, t.n_columns, 0);
+    columns[column].generated_sql = NULL;
+    edited.table = &t;
+    add_edit(&edits, &edited, &mem);
+    st = apply_edits(all, r, &edits, io_named, err);
+    if (st == ST_OK)
+        catalog_unref(named);
+    catalog_unref(all);
+    arena_fini(&mem);
+    return st;
+}
+
 /* An enum that was renamed or moved is not the one that the script names. */
 static bool is_same_enum(const struct catalog *then, const struct object *was,
                          const struct catalog *now, const struct object *is)

@@ -26,6 +26,9 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
  * and renames a constraint that has the name of a key. */
 enum status staging_mend(struct catalog **io_named, const struct restore_spec *r,
                          struct err *err) MRD_CHECKED;
+/* Makes one generated column of a table an ordinary one in the same way. */
+enum status staging_keep_values(struct catalog **io_named, const struct restore_spec *r,
+                                uint32_t table, size_t column, struct err *err) MRD_CHECKED;
 bool staging_shares_name(const struct table *t, const struct constraint *k);
 /* A relation of the source, as it is named today. */
 struct new_name {
