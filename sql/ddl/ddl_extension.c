@@ -231,6 +231,13 @@ static enum status create(struct change *c, const struct extension_stmt *s, stru
     }
     if (!extension_is_built_in(e) && (installed == NULL || may_take_over(c, s, installed)))
         return install(c, s, e, installed, err);
+    /* Nothing can use it there, and it is dropped if that restore fails. */
+    if (installed != NULL && extension_is_staged(c->catalog, installed)) {
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "extension \"%s\" belongs to a restore that has not ended", e->name);
+        return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
+                        extension_schema_name(c->catalog, installed));
+    }
     if (!s->conditional)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "extension \"%s\" already exists",
                        e->name);

@@ -125,6 +125,21 @@ static bool may_meet_original_type(const struct restore_run *run, const struct e
     return false;
 }
 
+/* Shows the first line, and the one that has the error, such as a check of a CREATE TABLE. */
+static void name_statement(const char *sql, struct err *err)
+{
+    const char *line = sql;
+    int position = err->position;
+
+    for (const char *at = sql; *at != '\0' && position > 1; at++) {
+        position -= (*at & 0xC0) != 0x80;
+        line = *at == '\n' ? at + 1 : line;
+    }
+    line = line == sql ? "" : line + strspn(line, " ");
+    (void)err_detail(err, "The restore was running: %.*s%s%.*s", (int)strcspn(sql, "\n"), sql,
+                     line[0] != '\0' ? " ... " : "", (int)strcspn(line, "\n"), line);
+}
+
 static enum status run_sql(struct restore_run *run, const char *sql, const struct sql_sink *sink,
                            struct err *err)
 {
@@ -134,10 +149,10 @@ static enum status run_sql(struct restore_run *run, const char *sql, const struc
         st = restore_guard_outcome(run, session_run(run->session, sql, sink, err), err);
     if (st != ST_REJECT)
         return st;
-    err->position = 0;
     /* A job stores no context. The detail of a limit says less than the statement does. */
     if (err->detail[0] == '\0' || strcmp(err->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0)
-        (void)err_detail(err, "The restore was running: %.*s", (int)strcspn(sql, "\n"), sql);
+        name_statement(sql, err);
+    err->position = 0;
     if (may_meet_original_type(run, err))
         (void)err_hint(err,
                        "A restored type is a new one, which objects in other schemas do not take. "

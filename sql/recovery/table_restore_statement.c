@@ -550,6 +550,8 @@ static enum status check_request(struct planning *p, struct err *err)
     session_enter_catalog(p->s, p->then, &saved);
     st = restore_check(&check, err);
     session_leave_catalog(p->s, &saved);
+    if (st == ST_OK)
+        restore_warn_of_originals(&check, p->now);
     if (st == ST_OK && check.keeps_names)
         st = restore_warn_of_later_dependents(&check, err);
     if (st != ST_OK || p->request.kind != RESTORE_TABLES)

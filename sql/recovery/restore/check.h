@@ -73,6 +73,10 @@ enum status restore_check_trust_of_part(const struct restore_check *c, const str
 enum status restore_warn_of_later_dependents(const struct restore_check *c,
                                              struct err *err) MRD_CHECKED;
 
+/* Warns if what gets its former name allows more than its renamed original does today. `now` is a
+ * catalog of any database. */
+void restore_warn_of_originals(const struct restore_check *c, struct catalog *now);
+
 /* Like dump_each_need(), without the needs of skipped indexes. */
 void restore_each_need(const struct restore_check *c, const struct object *o, dump_need_fn fn,
                        void *arg);

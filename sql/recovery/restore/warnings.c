@@ -13,7 +13,6 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
-#include "sql/catalog/rights.h"
 #include "sql/catalog/row_type.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/ddl/ddl_cycles.h"
@@ -529,45 +528,6 @@ static void warn_of_twin(const struct restore_check *c, const struct feeding *f)
                              check_shown(c, f->columns[0].table), f->columns[0].column->name));
 }
 
-static bool is_same_acl(const struct acl *a, const struct acl *b)
-{
-    if (a == NULL || b == NULL)
-        return a == b;
-    return a->n == b->n && (a->n == 0 || memcmp(a->items, b->items, a->n * sizeof *a->items) == 0);
-}
-
-/* Policies are not compared, so any row-level security counts as a difference. */
-static bool has_same_access(const struct restore_check *c, const struct object *was,
-                            const struct object *is)
-{
-    bool is_same =
-        was->owner == is->owner && is_same_acl(was->acl, is->acl) && !is->table->row_security;
-
-    for (size_t i = 0; is_same && i < was->table->n_columns; i++) {
-        const struct object *then = rights_column(c->then->catalog, was, was->table->columns[i].id);
-        const struct object *now = rights_column(c->now, is, was->table->columns[i].id);
-
-        is_same = then == NULL || is_same_acl(then->acl, now != NULL ? now->acl : NULL);
-    }
-    return is_same;
-}
-
-/* A table that gets its former name is no copy, even if the original was only renamed. */
-static void warn_of_renamed_original(const struct restore_check *c, const struct object *was)
-{
-    const struct restore_spec *r = c->request;
-    const struct object *is = catalog_object_by_id(c->now, was->id);
-    const struct qual_name name = restore_new_name(r, was->table);
-
-    if (is != NULL && strcmp(name.name, was->name) == 0 &&
-        strcmp(name.schema, was->table->schema_name) == 0 && !has_same_access(c, was, is))
-        c->warn(c->arg,
-                arena_printf(c->then->mem,
-                             "table %s still exists as %s, which may allow less; the restored "
-                             "one has the owner, privileges and policies of the restored time",
-                             check_shown(c, was), names_show_full(c->now, is, c->then->mem)));
-}
-
 static void warn_of_feedings(struct needs *n)
 {
     const struct restore_check *c = n->c;
@@ -707,8 +667,6 @@ static void warn_of_table(const struct restore_check *c, const struct object *o)
         warn_of_mending(c, o);
         warn_of_own_rows(c, o);
     }
-    if (r->kind == RESTORE_TABLES && r->same_cluster && !r->inert)
-        warn_of_renamed_original(c, o);
     if (c->warns_of_foreign_keys)
         warn_of_foreign_keys(c, o);
 }
