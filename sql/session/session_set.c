@@ -253,8 +253,10 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t, s
     return st;
 }
 
-static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix)
+static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix,
+                       const char *application_name)
 {
+    const bool is_dump = same_text(application_name, "pg_dump");
     /* The owner of a database must not disturb a dump or a drill, yet its checks need their zone. */
     bool is_guarded =
         s->is_operators_dump && of == s->database && strcmp(prefix, SETTING_PLAIN) == 0;
@@ -275,6 +277,8 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
             continue;
         if (s->replication && of == s->database && strcasecmp(o->name + n, "role") == 0)
             continue; /* the database's owner could take the right to replicate away with it */
+        if (of == s->database && !is_dump && strcasecmp(o->name + n, "include_placement") == 0)
+            continue; /* the database's owner could make a load fail or lose its residencies */
         if (is_guarded && !setting_affects_values(o->name + n))
             continue;
         name = converts ? shared_text_to_bytes(o->name + n, &mem) : o->name + n;
@@ -317,13 +321,13 @@ void session_begin_settings(struct session *s, const char *application_name)
     if (database != NULL && database->stores_bytes)
         settings_tell_byte_database(s->settings);
     if (c != NULL) {
-        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL);
+        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL, application_name);
         s->is_operators_dump = is_operators_dump(s, c, role, application_name);
-        begin_with(s, c, s->database, SETTING_PLAIN);
+        begin_with(s, c, s->database, SETTING_PLAIN, application_name);
     }
     if (role != NULL) {
-        begin_with(s, c, role->id, SETTING_PLAIN);
-        begin_with(s, c, role->id, role_setting_prefix(s->database, here));
+        begin_with(s, c, role->id, SETTING_PLAIN, application_name);
+        begin_with(s, c, role->id, role_setting_prefix(s->database, here), application_name);
     }
     if (same_text(application_name, "pg_dump"))
         keep_dump_loadable(s);
