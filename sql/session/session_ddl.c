@@ -740,13 +740,20 @@ out:
     return st;
 }
 
-/* A REFRESH that another one has overtaken runs again, unless it is part of a transaction. */
+/* These have run no query, or one that they can repeat. */
+static bool may_run_again(const struct stmt *stmt)
+{
+    return is_refresh(stmt) || (stmt->kind == STMT_CREATE_TABLE_AS && stmt->create_as->no_data &&
+                                stmt->create_as->kind == CREATE_AS_MATVIEW);
+}
+
+/* If another change has overtaken it, it runs again, unless it is part of a transaction. */
 enum status session_ddl(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                         struct err *err)
 {
     enum status st = try_ddl(s, stmt, NULL, tag, size, err);
 
-    for (int i = 1; st == ST_REJECT && is_refresh(stmt) && s->state == SESSION_IDLE &&
+    for (int i = 1; st == ST_REJECT && may_run_again(stmt) && s->state == SESSION_IDLE &&
                     s->txn == NULL && i < AUTOCOMMIT_TRIES && err != NULL &&
                     strcmp(err->sqlstate, SQLSTATE_SERIALIZATION_FAILURE) == 0;
          i++) {
