@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_job_share.h"
@@ -143,6 +144,30 @@ out:
     return st;
 }
 
+static bool is_regclass(const struct column *k)
+{
+    return k->type == TYPE_REGCLASS || k->type == type_array_of(TYPE_REGCLASS);
+}
+
+/* May the load of a dump have stored the OID of one of its indexes, which TRUNCATE would change? */
+static bool may_have_named_index(const struct change *change, const struct table *t)
+{
+    const struct catalog *c = change->catalog;
+
+    if (!dump_is_reading(change->env->env) || catalog_is_temp(t->id) || t->n_references > 0 ||
+        t->n_indexes == (size_t)table_has_row_id(t))
+        return false;
+    for (size_t i = 0; i < c->n_tables; i++) {
+        const struct table *other = c->tables[i];
+
+        for (const struct column *k = other->columns; k < other->columns + other->n_columns; k++) {
+            if (is_regclass(k) || row_type_contains(c, k->type, is_regclass))
+                return true;
+        }
+    }
+    return false;
+}
+
 enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *out, struct err *err)
 {
     const struct constraint *k = table_interleaving(t);
@@ -155,7 +180,7 @@ enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *ou
     *out = false;
     if (ddl_checks_bodies(c) ||
         !((k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
-          ddl_may_load_protected(c, t)))
+          ddl_may_load_protected(c, t) || may_have_named_index(c, t)))
         return ST_OK;
     row_put_range(&start, &end, t, &t->indexes[0]);
     o.start = buf_bytes(&start);

@@ -10,7 +10,7 @@
 
 /* pg_restore -j truncates each new table before it loads it, when the table's children may have
  * their rows already. Sets *out for an empty table of a family that is being restored, and for an
- * empty table that is protected. */
+ * empty table that is protected or whose indexes the rows of others may name. */
 enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *out,
                                struct err *err) MRD_CHECKED;
 

@@ -102,7 +102,7 @@ enum status change_truncate(struct change *c, const void *arg, struct err *err)
         add_truncated(&all, o);
         partition_each(c->catalog, t, add_truncated, &all);
     }
-    if (n == 1)
+    if (n == 1 && !s->restart_identity)
         TRY(ddl_skips_truncate(c, list[0], &skips, err));
     if (skips)
         return ST_OK;
