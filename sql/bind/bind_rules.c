@@ -376,6 +376,20 @@ const struct bind_named *bind_column_names(const struct bind_options *opts, cons
     return shared.named_objects;
 }
 
+enum status bind_body_routines(const struct bind_options *opts, const struct object *o,
+                               const struct routine **out, struct err *err)
+{
+    struct bind_shared shared = {0};
+    struct bind_options own = *opts;
+    enum status st;
+
+    own.shared = &shared;
+    TRY(routine_check(&own, o, err));
+    *out = shared.routines;
+out:
+    return st;
+}
+
 /* The number of a field is a constant, and a comparison has its collation. */
 static void add_meaning(void *arg, const struct bx *e, unsigned level)
 {

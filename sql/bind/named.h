@@ -17,5 +17,9 @@ void bind_note_named(struct binder *b, uint32_t id);
 /* Lists those in the bodies that a computed or generated column calls, perhaps several times. */
 const struct bind_named *bind_column_names(const struct bind_options *opts, const struct table *t,
                                            const struct column *c);
+/* Does routine_check(), and lists the functions that this has bound: `o`, and what it calls. */
+struct routine;
+enum status bind_body_routines(const struct bind_options *opts, const struct object *o,
+                               const struct routine **out, struct err *err) MRD_CHECKED;
 
 #endif

@@ -1,5 +1,6 @@
 #include "sql/ddl/ddl_cycles.h"
 
+#include "sql/bind/body_needs.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/dump_options.h"
@@ -118,6 +119,26 @@ static bool needs_itself(struct pending_version *p, const struct object *domain)
 /* The search visits an object twice at most: before and after it has passed a generated column. */
 #define PAST_GENERATED (UINT64_C(1) << 32)
 
+/* An index needs what its expressions use, although its table does not. */
+static void add_index_needs(const struct change *c, const struct object *table,
+                            const struct index *ix, uint64_t passed, struct uses *io)
+{
+    const struct refs own =
+        refs_of_part(refs_of(c->catalog, table), PART_INDEX, (size_t)(ix - table->table->indexes));
+    struct uses used = {.lists = true};
+
+    body_needs_of_index(c->catalog, c->env->env, table->table, ix, &used);
+    for (size_t i = 0; i < used.n; i++)
+        uses_add(io, passed | used.rows[i]);
+    uses_fini(&used);
+    for (size_t i = 0; i < own.n; i++) {
+        const struct object *target = ref_target(c->catalog, table, &own.items[i]);
+
+        if (target != NULL)
+            uses_add(io, passed | target->id);
+    }
+}
+
 static void add_early_needs(struct pending_version *p, const struct object *o, uint64_t passed,
                             struct uses *io)
 {
@@ -128,9 +149,13 @@ static void add_early_needs(struct pending_version *p, const struct object *o, u
         /* CREATE TABLE knows the table's own columns and its name. */
         bool is_own =
             o->table != NULL && r->id == o->id && (r->form == REF_OBJECT || r->form == REF_OID);
+        const uint64_t mark = r->part == PART_GENERATED ? PAST_GENERATED : passed;
 
-        if (target != NULL && !is_own && is_needed_at_once(o, r))
-            uses_add(io, (r->part == PART_GENERATED ? PAST_GENERATED : passed) | target->id);
+        if (target == NULL || is_own || !is_needed_at_once(o, r))
+            continue;
+        uses_add(io, mark | target->id);
+        if (ref_index(p->c->catalog, o, r) != NULL)
+            add_index_needs(p->c, target, ref_index(p->c->catalog, o, r), mark, io);
     }
 }
 

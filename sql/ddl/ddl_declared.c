@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "sql/catalog/declared_options.h"
+#include "sql/catalog/later_indexes.h"
 #include "sql/ddl/ddl_index_layout.h"
 #include "sql/parse/index_options.h"
 #include "sql/reject.h"
@@ -150,6 +151,12 @@ static enum status set_option(const struct change *c, const char *of, const stru
 enum status ddl_declare_table_option(const struct change *c, struct table *io,
                                      const struct table_option *o, bool resets, struct err *err)
 {
+    if (strcmp(o->name.name, OPTION_LATER_INDEXES) == 0 && io->partition_of == 0) {
+        if (records(c))
+            ddl_record_option(c, OPTION_LATER_INDEXES, resets ? NULL : value_text(o->value, c->mem),
+                              &io->declared);
+        return ST_OK;
+    }
     return o->name.name[0] == 0 ? ST_OK : set_option(c, "table", o, resets, &io->declared, err);
 }
 

@@ -1,7 +1,9 @@
 /* The indexes and constraints that a partition has because its parent has them. */
 #include "base/text.h"
 #include "sql/catalog/dump_options.h"
+#include "sql/catalog/later_indexes.h"
 #include "sql/ddl/ddl_collation.h"
+#include "sql/ddl/ddl_declared.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/parse/parse.h"
 
@@ -188,14 +190,18 @@ enum status ddl_inherit(struct building *b, const struct table *parent, uint32_t
 {
     /* A restore attaches each index by its name, since a partition may lack one. */
     bool takes_indexes = first != 0 || !schema_is_staged(b->c->catalog, parent->schema);
+    const char *later = later_indexes_of(b->t);
     enum status st = ST_OK;
 
+    if (later != NULL)
+        ddl_record_option(b->c, OPTION_LATER_INDEXES, NULL, &b->t->declared);
     for (const struct column *c = parent->columns; c < parent->columns + parent->n_columns; c++) {
         if (!c->hidden && c->not_null)
             b->columns[table_column(b->t, c->name)].not_null = true;
     }
     for (size_t i = table_has_row_id(parent); takes_indexes && i < parent->n_indexes; i++) {
-        if (parent->indexes[i].link >= first)
+        if (parent->indexes[i].link >= first &&
+            !later_indexes_have(later, &parent->indexes[i], b->c->mem))
             TRY(inherit_index(b, parent, &parent->indexes[i], err));
     }
     for (size_t i = 0; i < parent->n_constraints; i++) {

@@ -183,16 +183,13 @@ static bool table_needs(const struct virtual_source *from, const struct table *t
     return needs;
 }
 
-/* An index that a label creates exists once the objects do that it awaits. */
-static void put_awaited(const struct virtual_source *from, struct virtual_rows *out,
-                        struct pg_place part, const struct table *t, const struct index *ix)
+static void put_needs(const struct catalog *c, struct virtual_rows *out, struct pg_place part,
+                      struct uses needs_take)
 {
-    struct uses awaited = pg_index_awaits(from->catalog, from->env, t, ix);
-
-    for (size_t i = 0; i < awaited.n; i++)
-        put(out, part,
-            object_address(catalog_object_by_id(from->catalog, (uint32_t)awaited.rows[i])), NORMAL);
-    uses_fini(&awaited);
+    for (size_t i = 0; i < needs_take.n; i++)
+        put(out, part, object_address(catalog_object_by_id(c, (uint32_t)needs_take.rows[i])),
+            NORMAL);
+    uses_fini(&needs_take);
 }
 
 static void put_references(const struct virtual_source *from, struct virtual_rows *out,
@@ -216,8 +213,10 @@ static void put_references(const struct virtual_source *from, struct virtual_row
         if (pg_needs_index_early(c, from->env, o, r) ||
             (is_dump && r->form == REF_OID && target != NULL && target->composite != NULL))
             on = type_address(object_type(target));
+        /* An index that a label creates exists once the objects do that it awaits. */
         if (ref_index(c, o, r) != NULL && pg_needs_index_early(c, from->env, o, r))
-            put_awaited(from, out, part, target->table, ref_index(c, o, r));
+            put_needs(c, out, part,
+                      pg_index_awaits(c, from->env, target->table, ref_index(c, o, r)));
         if (r->strength == REF_OWNER) {
             put_owner(out, o, r, part, on);
         } else if (on.position != 0 || !is_redundant(c, o, all, r, on)) {
@@ -423,6 +422,8 @@ static enum status fill_depend(const struct virtual_source *from, struct virtual
             put_types(out, o);
         if (o->table != NULL)
             put_keys(out, c, o->table);
+        if (o->table != NULL && dump_is_reading(from->env))
+            put_needs(c, out, relation(o->id), pg_table_body_needs(c, from->env, o->table));
         if (o->table != NULL && dump_is_reading(from->env) && dump_includes_placement(from->env))
             put_placed_names(from, out, o);
         put_interleaving(from, out, o);

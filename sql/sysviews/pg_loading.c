@@ -1,6 +1,8 @@
 #include "sql/sysviews/pg_loading.h"
 
 #include "base/text.h"
+#include "sql/bind/body_needs.h"
+#include "sql/bind/named.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/dump_options.h"
@@ -128,20 +130,33 @@ static bool follow_words(const struct bind_options *opts, const struct function_
     return false;
 }
 
-static bool misses_name(const struct bind_options *opts, const struct object *o)
+static bool is_missing_name(const struct err *why)
 {
+    return why != NULL && (strcmp(why->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
+                           strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0);
+}
+
+/* Binding a body binds all that it calls, so `io_bound` saves doing that again for each callee. */
+static bool misses_name(const struct bind_options *opts, const struct object *o,
+                        struct uses *io_bound)
+{
+    const struct routine *r = NULL;
     struct err why;
 
-    return !function_is_interpreted(o->function) && routine_check(opts, o, &why) != ST_OK &&
-           (strcmp(why.sqlstate, SQLSTATE_UNDEFINED_FUNCTION) == 0 ||
-            strcmp(why.sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0);
+    if (function_is_interpreted(o->function) || uses_has(io_bound, o->id))
+        return false;
+    if (bind_body_routines(opts, o, &r, &why) != ST_OK)
+        return is_missing_name(&why);
+    for (; r != NULL && !is_missing_name(r->failure); r = r->next)
+        uses_add(io_bound, r->object->id);
+    return r != NULL;
 }
 
 /* A dump loads rows with an empty search path, and in the order of their tables' names. */
 static bool needs_path_or_rows(const struct bind_options *opts, const struct object *o, size_t at)
 {
     const struct catalog *c = opts->catalog;
-    struct uses reached = {.lists = true};
+    struct uses reached = {.lists = true}, bound = {.lists = true};
     bool needs = follow_refs(c, o, refs_of_part(refs_of(c, o), PART_CONSTRAINT, at), &reached);
 
     for (size_t i = 0; !needs && i < reached.n; i++) {
@@ -151,8 +166,9 @@ static bool needs_path_or_rows(const struct bind_options *opts, const struct obj
         needs = follow_refs(c, f, refs_of(c, f), &reached) ||
                 (f->function != NULL && f->function->form == BODY_STRING &&
                  f->function->aggregate == NULL &&
-                 (follow_words(opts, f->function, &reached) || misses_name(opts, f)));
+                 (follow_words(opts, f->function, &reached) || misses_name(opts, f, &bound)));
     }
+    uses_fini(&bound);
     uses_fini(&reached);
     return needs;
 }
@@ -270,13 +286,14 @@ bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t 
 }
 
 /* pg_dump can add defaults and constraints later, so those do not count. */
-static bool needs_table(const struct catalog *c, const struct object *first, uint32_t table)
+static bool needs_table(const struct catalog *c, const struct func_env *env, uint32_t first,
+                        uint32_t table)
 {
     struct uses needed = {.lists = true};
     bool needs;
 
-    uses_add(&needed, first->id);
-    for (size_t i = 0; i < needed.n; i++) {
+    uses_add(&needed, first);
+    for (size_t i = 0; i < needed.n && !uses_has(&needed, table); i++) {
         const struct object *o = catalog_object_by_id(c, (uint32_t)needed.rows[i]);
         const struct refs all = refs_of(c, o);
 
@@ -285,6 +302,8 @@ static bool needs_table(const struct catalog *c, const struct object *first, uin
                 (o->table == NULL || (r->part != PART_DEFAULT && r->part != PART_CONSTRAINT)))
                 add_targets(c, o, (struct refs){r, 1}, &needed);
         }
+        for (size_t k = 0; o->table != NULL && k < o->table->n_columns; k++)
+            body_needs_of_column(c, env, o->table, &o->table->columns[k], &needed);
     }
     needs = uses_has(&needed, table);
     uses_fini(&needed);
@@ -301,15 +320,33 @@ struct uses pg_index_awaits(const struct catalog *c, const struct func_env *env,
         return awaited;
     add_targets(c, table, refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - t->indexes)),
                 &used);
-    for (size_t i = 0; i < used.n; i++) {
-        if (needs_table(c, catalog_object_by_id(c, (uint32_t)used.rows[i]), t->id))
-            uses_add(&awaited, used.rows[i]);
+    if (used.n > 0 && pg_creates_index(c, env, t, ix)) {
+        body_needs_of_index(c, env, t, ix, &used);
+        for (size_t i = 0; i < used.n; i++) {
+            if (needs_table(c, env, (uint32_t)used.rows[i], t->id))
+                uses_add(&awaited, used.rows[i]);
+        }
     }
     uses_fini(&used);
-    if (awaited.n == 0 || pg_creates_index(c, env, t, ix))
-        return awaited;
-    uses_fini(&awaited);
-    return (struct uses){.lists = true};
+    return awaited;
+}
+
+struct uses pg_table_body_needs(const struct catalog *c, const struct func_env *env,
+                                const struct table *t)
+{
+    struct uses used = {.lists = true}, needed = {.lists = true};
+
+    body_needs_of_table(c, env, t, &used);
+    for (size_t i = 0; table_has_computed(t) && i < t->n_indexes; i++) {
+        if (pg_creates_index(c, env, t, &t->indexes[i]))
+            body_needs_of_index(c, env, t, &t->indexes[i], &used);
+    }
+    for (size_t i = 0; i < used.n; i++) {
+        if (!needs_table(c, env, (uint32_t)used.rows[i], t->id))
+            uses_add(&needed, used.rows[i]);
+    }
+    uses_fini(&used);
+    return needed;
 }
 
 /* Keys */

@@ -42,6 +42,12 @@ bool pg_index_leads_back(const struct catalog *c, const struct table *t, size_t 
 struct uses pg_index_awaits(const struct catalog *c, const struct func_env *env,
                             const struct table *t, const struct index *ix);
 
+/* Returns what the bodies of functions need when a dump creates the table: those in its generated
+ * columns, partition key and early indexes. What needs the table is left out. The caller frees the
+ * result. */
+struct uses pg_table_body_needs(const struct catalog *c, const struct func_env *env,
+                                const struct table *t);
+
 /* Returns whether the query of `o` must be created before the rows, and so before the keys, because
  * a table needs `o` at any depth. Otherwise pg_dump moves `o` and its users after the keys. */
 bool pg_dump_cannot_postpone(const struct catalog *c, const struct object *o);

@@ -4,6 +4,7 @@
 #include "sql/catalog/declared_options.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/expiry_wait.h"
+#include "sql/catalog/later_indexes.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/protection.h"
@@ -101,8 +102,7 @@ static bool has_placed_parts(const struct catalog *c, const struct table *t)
 }
 
 /* An index that is needed early takes along those that cause no cycle: a later primary key would
- * rebuild it, and rows may name the others. A partition must have its own when it is attached, or
- * it would get copies with other names. So an index that some partitions lack stays last. */
+ * rebuild it, and rows may name the others. */
 bool pg_creates_index(const struct catalog *c, const struct func_env *env, const struct table *t,
                       const struct index *ix)
 {
@@ -110,13 +110,10 @@ bool pg_creates_index(const struct catalog *c, const struct func_env *env, const
         return dump_includes_placement(env);
     if (!dump_is_reading(env) || !dump_includes_placement(env))
         return false;
-    for (const struct table *up = t; up != NULL; up = partition_parent(c, up)) {
-        for (size_t i = 0; i < up->n_indexes; i++) {
-            if (is_needed_early(c, env, up, &up->indexes[i]))
-                return (partition_index_is_valid(c, t, ix) &&
-                        !pg_index_leads_back(c, t, (size_t)(ix - t->indexes))) ||
-                       is_needed_early(c, env, t, ix);
-        }
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (is_needed_early(c, env, t, &t->indexes[i]))
+            return !pg_index_leads_back(c, t, (size_t)(ix - t->indexes)) ||
+                   is_needed_early(c, env, t, ix);
     }
     return ix->primary && pg_creates_key(c, env, t);
 }
@@ -220,6 +217,19 @@ static void add_placement(struct options *o, const struct object *table)
         add_interleaving(o, table_interleaving(table->table));
 }
 
+/* pg_dump creates and attaches the indexes of a partition last, also if the parent has its own. */
+static void add_later_indexes(struct options *o, const struct table *parent)
+{
+    const char *list = NULL;
+
+    for (size_t i = pg_first_index(parent); i < parent->n_indexes; i++) {
+        if (pg_creates_index(o->from.catalog, o->from.env, parent, &parent->indexes[i]))
+            list = later_indexes_add(list, &parent->indexes[i], o->from.mem);
+    }
+    if (list != NULL)
+        add(o, OPTION_LATER_INDEXES, list);
+}
+
 static void add_table(struct options *o, const struct object *table)
 {
     const struct table *t = table->table;
@@ -249,6 +259,8 @@ static void add_table(struct options *o, const struct object *table)
     }
     if (catalog_is_temp(t->id))
         return;
+    if (t->partition_of != 0 && dump_is_reading(o->from.env))
+        add_later_indexes(o, partition_parent(o->from.catalog, t));
     if (t->partitioning == NULL)
         add_placement(o, table);
     else

@@ -126,6 +126,7 @@ static struct dumper dumper_of(const struct dump_options *o)
                            .current = arena_zalloc(o->mem, sizeof(struct object *)),
                            .postponed = arena_zalloc(o->mem, n * sizeof(bool *)),
                            .awaited = arena_zalloc(o->mem, n * sizeof(bool *)),
+                           .stands_in = arena_zalloc(o->mem, n * sizeof(bool)),
                            .late_indexes = arena_zalloc(o->mem, n * sizeof(uint64_t)),
                            .indexes = arena_zalloc(o->mem, n * sizeof(uint64_t))};
 }
@@ -249,19 +250,9 @@ static void put_row_security(const struct dumper *d, const struct object *o)
 
 static void print_selected(const struct dumper *d)
 {
-    static void (*const passes[])(const struct dumper *,
-                                  const struct object *) = {complete,
-                                                            dump_attach,
-                                                            dump_unattached_indexes,
-                                                            dump_index_attachments,
-                                                            dump_foreign_keys,
-                                                            put_triggers,
-                                                            complete_triggers,
-                                                            put_row_security,
-                                                            dump_expiry,
-                                                            put_comments,
-                                                            dump_owner,
-                                                            dump_privileges};
+    static void (*const passes[])(const struct dumper *, const struct object *) = {
+        complete,         dump_attach, dump_foreign_keys, put_triggers, complete_triggers,
+        put_row_security, dump_expiry, put_comments,      dump_owner,   dump_privileges};
     const struct catalog *c = d->catalog;
     const struct object **last = NULL;
     size_t n_last = 0;

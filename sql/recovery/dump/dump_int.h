@@ -29,9 +29,9 @@ struct dumper {
     /* True for the columns of a table or composite type whose types cannot be created before it.
      * NULL if it never had any. */
     bool **awaited;
+    bool *stands_in;        /* the function or view has yet to get its definition */
     uint64_t *indexes;      /* bit i: index i of the table has been printed */
     uint64_t *late_indexes; /* those of them that are DUMP_LATE_INDEX */
-    bool prints_unattached; /* it prints only the indexes that some partition lacks */
 };
 
 static inline size_t dump_index_of(const struct dumper *d, const struct object *o)
@@ -92,9 +92,6 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
 void dump_create_index(const struct dumper *d, const struct object *table, const struct index *ix);
 void dump_complete_table(const struct dumper *d, const struct object *o);
 void dump_attach(const struct dumper *d, const struct object *o);
-/* These print the indexes that some partition lacks, unless `states_attached_indexes` has. */
-void dump_unattached_indexes(const struct dumper *d, const struct object *o);
-void dump_index_attachments(const struct dumper *d, const struct object *o);
 void dump_expiry(const struct dumper *d, const struct object *o);
 /* Does the script attach the table? It then inherits its parent's foreign keys and triggers. */
 bool dump_is_attached(const struct dumper *d, const struct table *t);

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/check.h"
+#include "sql/bind/body_needs.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/partition.h"
@@ -73,6 +74,49 @@ static bool is_missing(const struct dumper *d, const struct object *o)
     return state == DUMP_WAITING || state == DUMP_VISITING;
 }
 
+/* Returns what the index needs that `r` names, if any. The caller frees the result. */
+static struct uses index_needs(const struct dumper *d, const struct object *of, const struct ref *r)
+{
+    const struct catalog *c = d->catalog;
+    const struct index *ix = ref_index(c, of, r);
+    const struct object *table = ref_target(c, of, r);
+    struct uses needs = {.lists = true};
+    struct refs some;
+
+    if (ix == NULL || table == NULL || !dump_is_printed(d, table->id))
+        return needs;
+    some = refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - table->table->indexes));
+    for (size_t i = 0; i < some.n; i++) {
+        if (needed_by(c, table, &some.items[i]) != NULL)
+            uses_add(&needs, needed_by(c, table, &some.items[i])->id);
+    }
+    body_needs_of_index(c, d->o->env, table->table, ix, &needs);
+    return needs;
+}
+
+/* Returns one of those needs that passes the test, or NULL. */
+static const struct object *
+find_index_need(const struct dumper *d, const struct object *of, const struct ref *r,
+                bool (*test)(const struct dumper *, const struct object *))
+{
+    struct uses needs = index_needs(d, of, r);
+    const struct object *found = NULL;
+
+    for (size_t i = 0; found == NULL && i < needs.n; i++) {
+        const struct object *o = catalog_object_by_id(d->catalog, (uint32_t)needs.rows[i]);
+
+        found = test(d, o) ? o : NULL;
+    }
+    uses_fini(&needs);
+    return found;
+}
+
+/* A function cannot be replaced once an index calls it. */
+static bool is_function_stand_in(const struct dumper *d, const struct object *o)
+{
+    return o->function != NULL && d->stands_in[dump_index_of(d, o)];
+}
+
 /* Do the values of `of` contain values of the target? */
 static bool contains(const struct object *of, const struct ref *r)
 {
@@ -96,6 +140,8 @@ static const struct object *missing_for(const struct dumper *d, const struct obj
 
     if (o == NULL || is_missing(d, o))
         return o;
+    if (ref_index(d->catalog, of, r) != NULL)
+        return creator_of(d->catalog, find_index_need(d, of, r, is_missing));
     if (d->awaited[dump_index_of(d, o)] == NULL)
         return NULL;
     columns = object_columns(o, &n);
@@ -172,33 +218,31 @@ static bool is_early(const struct ref *r)
     return r->part != PART_DEFAULT && r->part != PART_CONSTRAINT && r->part != PART_INDEX;
 }
 
-/* An index that a literal names is created early too, so what it needs comes first. */
-static void push_index_needs(struct walk *w, const struct object *table, const struct index *ix)
+static void push_all(struct walk *w, struct uses ids_take)
 {
-    const struct catalog *c = w->d->catalog;
-    const struct refs some =
-        refs_of_part(refs_of(c, table), PART_INDEX, (size_t)(ix - table->table->indexes));
-
-    for (size_t i = 0; i < some.n; i++) {
-        if (needed_by(c, table, &some.items[i]) != NULL)
-            push(w, needed_by(c, table, &some.items[i]));
-    }
+    for (size_t i = 0; i < ids_take.n; i++)
+        push(w, catalog_object_by_id(w->d->catalog, (uint32_t)ids_take.rows[i]));
+    uses_fini(&ids_take);
 }
 
+/* An index that a literal names is created early too, so what it needs comes first. */
 static void push_needs(struct walk *w, const struct object *o)
 {
     const struct catalog *c = w->d->catalog;
     const struct refs all = refs_of(c, o);
+    struct uses in_bodies = {.lists = true};
 
     for (size_t i = 0; i < all.n; i++) {
         const struct ref *r = &all.items[i];
         const struct object *needed = is_early(r) ? needed_by(c, o, r) : NULL;
 
+        push(w, needed);
         if (needed != NULL)
-            push(w, needed);
-        if (needed != NULL && ref_index(c, o, r) != NULL)
-            push_index_needs(w, needed, ref_index(c, o, r));
+            push_all(w, index_needs(w->d, o, r));
     }
+    if (o->table != NULL)
+        body_needs_of_table(c, w->d->o->env, o->table, &in_bodies);
+    push_all(w, in_bodies);
     push(w, parent_of(c, o));
 }
 
@@ -324,8 +368,10 @@ static bool part_must_wait(const struct dumper *d, const struct object *o, enum 
         const struct ref *r = &all.items[i];
 
         if (r->part == part && is_replaceable(o, r) &&
-            (o->function != NULL && r->id == o->id ? is_missing(d, o)
-                                                   : missing_for(d, o, r) != NULL))
+            (o->function != NULL && r->id == o->id
+                 ? is_missing(d, o)
+                 : missing_for(d, o, r) != NULL ||
+                       find_index_need(d, o, r, is_function_stand_in) != NULL))
             return true;
     }
     return false;
@@ -439,19 +485,26 @@ static void complete_stand_ins(struct walk *w)
         *d->current = (*at)->object;
         dump_named_indexes(d, (*at)->object, refs_of(d->catalog, (*at)->object), true);
         dump_replace_stand_in(d, (*at)->object);
+        d->stands_in[dump_index_of(d, (*at)->object)] = false;
         *at = (*at)->below;
+        at = &w->stand_ins; /* others may have waited for it */
     }
 }
 
 static void create(struct walk *w, const struct object *o)
 {
     const struct dumper *d = w->d;
+    const struct refs all = refs_of(d->catalog, o);
 
     each_earlier_call(w, o, complete_caller);
-    dump_named_indexes(d, o, refs_of(d->catalog, o), true);
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        if (ref_index(d->catalog, o, r) != NULL && !part_must_wait(d, o, r->part))
+            dump_named_indexes(d, o, (struct refs){r, 1}, true);
+    }
     *d->current = o;
     if (must_wait(d, o)) {
         add_pending(d, &w->stand_ins, o);
+        d->stands_in[dump_index_of(d, o)] = true;
         dump_create_stand_in(d, o, !part_must_wait(d, o, PART_OBJECT));
     } else {
         dump_create_object(d, o);
@@ -532,7 +585,7 @@ size_t dump_order_indexes(const struct dumper *d, const struct table *t,
     append_index(out, &n, table_primary_key(t)); /* it becomes the first, even if it is not now */
     append_index(out, &n, table_has_row_id(t) ? NULL : &t->indexes[0]);
     for (size_t i = 0; !d->o->states_attached_indexes && i < n_above; i++) {
-        if (partition_index_is_valid(d->catalog, parent, above[i])) /* others follow ATTACH */
+        if (partition_index_is_valid(d->catalog, parent, above[i])) /* others go by name */
             above[n_early++] = above[i];
     }
     n_above = d->o->states_attached_indexes ? n_above : n_early;

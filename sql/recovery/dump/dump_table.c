@@ -7,6 +7,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/expiry_wait.h"
 #include "sql/catalog/index_collations.h"
+#include "sql/catalog/later_indexes.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -82,13 +83,28 @@ bool dump_index_is_built(const struct catalog *c, const struct table *t, const s
     return ix->state == INDEX_PUBLIC;
 }
 
-/* Returns whether the current pass prints the index. One that some partitions lack follows ATTACH,
- * which would give it to them, except in a restore. Their rows may violate it. */
-static bool is_printed_now(const struct dumper *d, const struct table *t, const struct index *ix)
+/* Does a statement of its own attach the partitions' indexes to this one? ATTACH PARTITION would
+ * give it to those that lack it, whose rows may violate it. */
+static bool is_attached_by_name(const struct dumper *d, const struct table *t,
+                                const struct index *ix)
 {
-    bool is_early = d->o->states_attached_indexes || partition_index_is_valid(d->catalog, t, ix);
+    return (d->o->states_attached_indexes || !partition_index_is_valid(d->catalog, t, ix)) &&
+           dump_index_is_built(d->catalog, t, ix);
+}
 
-    return is_early != d->prints_unattached && dump_index_is_built(d->catalog, t, ix);
+/* Returns the value of OPTION_LATER_INDEXES, or NULL. A restore attaches without any indexes. */
+static const char *later_indexes(const struct dumper *d, const struct table *t)
+{
+    const struct table *parent = partition_parent(d->catalog, t);
+    const char *list = NULL;
+
+    if (!dump_is_attached(d, t) || d->o->states_attached_indexes)
+        return NULL;
+    for (size_t i = table_has_row_id(parent); i < parent->n_indexes; i++) {
+        if (is_attached_by_name(d, parent, &parent->indexes[i]))
+            list = later_indexes_add(list, &parent->indexes[i], d->mem);
+    }
+    return list;
 }
 
 /* CREATE TABLE */
@@ -184,7 +200,7 @@ static void put_constraints(const struct dumper *d, struct buf *out, const struc
     for (size_t i = 0; i < n; i++) {
         const struct index *ix = ordered[i];
 
-        if (!is_printed_now(d, t, ix) || !dump_is_key(t, ix) ||
+        if (!dump_index_is_built(d->catalog, t, ix) || !dump_is_key(t, ix) ||
             is_appended_later(d, o, last_column_of(ix)))
             continue;
         begin_element(out);
@@ -270,7 +286,7 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
                                     t->partitioning == NULL
                                 ? inherited_residency(d, t)
                                 : NULL;
-    const char *options[8], *zone = partition_zone(d, t);
+    const char *options[9], *zone = partition_zone(d, t), *later = later_indexes(d, t);
     const char *declared = declared_options_text(t->declared, d->mem);
     size_t n = 0;
 
@@ -280,6 +296,9 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
         options[n++] = OPTION_ROWS_FOLLOW;
     if (zone != NULL)
         options[n++] = arena_printf(d->mem, OPTION_TIME_ZONE " = %s", dump_literal(zone, d->mem));
+    if (later != NULL)
+        options[n++] =
+            arena_printf(d->mem, OPTION_LATER_INDEXES " = %s", dump_literal(later, d->mem));
     if (table_declares_history(t))
         options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
     if (t->cache_lease_ns != 0)
@@ -355,7 +374,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     put_column(d, &sql, o, i);
     dump_emit_buf(d, &sql);
     for (const struct index *ix = t->indexes; ix < t->indexes + t->n_indexes; ix++) {
-        if (is_printed_now(d, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
+        if (dump_index_is_built(d->catalog, t, ix) && dump_is_key(t, ix) && last_column_of(ix) == i)
             dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ADD CONSTRAINT %s %s", dump_name(d, o),
                       dump_ident(ix->name, d->mem), pg_key_text_with_options(&d->text, t, ix));
     }
@@ -507,8 +526,8 @@ void dump_create_index(const struct dumper *d, const struct object *table, const
     uint64_t *printed = &d->indexes[dump_index_of(d, table)];
     struct buf sql = {0};
 
-    if (d->states[dump_index_of(d, table)] != DUMP_CREATED || !is_printed_now(d, t, ix) ||
-        dump_is_key(t, ix) || (*printed >> at & 1) != 0)
+    if (d->states[dump_index_of(d, table)] != DUMP_CREATED ||
+        !dump_index_is_built(d->catalog, t, ix) || dump_is_key(t, ix) || (*printed >> at & 1) != 0)
         return;
     *printed |= UINT64_C(1) << at;
     dump_named_indexes(d, table, refs_of_part(refs_of(d->catalog, table), PART_INDEX, at), false);
@@ -553,12 +572,8 @@ static void put_indexes(const struct dumper *d, const struct object *o)
         const struct index *ix = ordered[i];
         const char *text = dump_comment(d, t->id, arena_printf(d->mem, COMMENT_OF_INDEX, ix->id));
 
-        if (!is_printed_now(d, t, ix))
+        if (!dump_index_is_built(d->catalog, t, ix))
             continue;
-        if (dump_is_key(t, ix) && d->prints_unattached)
-            dump_emit(d, DUMP_DEFINITION, "ALTER TABLE ONLY %s ADD CONSTRAINT %s %s",
-                      dump_name(d, o), dump_ident(ix->name, d->mem),
-                      pg_key_text_with_options(&d->text, t, ix));
         if (dump_is_key(t, ix))
             dump_constraint_comment(d, o, ix->id, ix->name, (struct dump_statement){0});
         dump_create_index(d, o, ix);
@@ -584,7 +599,7 @@ static void put_placement(const struct dumper *d, const struct object *o)
         const struct place place = {.table = t, .index = ix};
 
         own = place_own(d->catalog, &place);
-        if (own != NULL && is_printed_now(d, t, ix) &&
+        if (own != NULL && dump_index_is_built(d->catalog, t, ix) &&
             !place_drops_residency(d->catalog, &place, own))
             emit_for_index(d, o, ix,
                            arena_printf(d->mem, "ALTER INDEX %s SET PLACEMENT (%s)",
@@ -628,9 +643,10 @@ static void put_replica_identity(const struct dumper *d, const struct object *o)
     const struct index *ix = table_declared_identity(t);
 
     if (t->replica_identity == REPLICA_INDEX)
-        dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s",
-                  dump_name(d, o),
-                  ix != NULL && is_printed_now(d, t, ix) ? dump_ident(ix->name, d->mem) : "NULL");
+        dump_emit(
+            d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY USING INDEX %s", dump_name(d, o),
+            ix != NULL && dump_index_is_built(d->catalog, t, ix) ? dump_ident(ix->name, d->mem)
+                                                                 : "NULL");
     else if (t->replica_identity != REPLICA_DEFAULT)
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s REPLICA IDENTITY %s", dump_name(d, o),
                   t->replica_identity == REPLICA_FULL ? "FULL" : "NOTHING");
@@ -728,7 +744,7 @@ static void attach_indexes(const struct dumper *d, const struct object *o)
     for (size_t i = 0; i < n; i++) {
         const struct index *own = partition_index(o->table, above[i]);
 
-        if (is_printed_now(d, parent->table, above[i]))
+        if (is_attached_by_name(d, parent->table, above[i]))
             emit_for_index(d, parent, above[i],
                            arena_printf(d->mem, "ALTER INDEX %s ATTACH PARTITION %s",
                                         names_show_index(parent->table, above[i], d->mem),
@@ -744,32 +760,7 @@ void dump_attach(const struct dumper *d, const struct object *o)
     dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ATTACH PARTITION %s %s",
               dump_name(d, catalog_object_by_id(d->catalog, o->table->partition_of)),
               dump_name(d, o), pg_partition_bound_text(&d->text, o->table));
-    if (d->o->states_attached_indexes)
-        attach_indexes(d, o);
-}
-
-static struct dumper for_unattached(const struct dumper *d)
-{
-    struct dumper copy = *d;
-
-    copy.prints_unattached = true;
-    return copy;
-}
-
-void dump_unattached_indexes(const struct dumper *d, const struct object *o)
-{
-    const struct dumper late = for_unattached(d);
-
-    if (o->table != NULL && o->table->partitioning != NULL)
-        put_indexes(&late, o);
-}
-
-void dump_index_attachments(const struct dumper *d, const struct object *o)
-{
-    const struct dumper late = for_unattached(d);
-
-    if (o->table != NULL && dump_is_attached(d, o->table))
-        attach_indexes(&late, o);
+    attach_indexes(d, o);
 }
 
 void dump_expiry(const struct dumper *d, const struct object *o)
