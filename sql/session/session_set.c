@@ -254,9 +254,8 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t, s
 }
 
 static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix,
-                       const char *application_name)
+                       const char *ignored)
 {
-    const bool is_dump = same_text(application_name, "pg_dump");
     /* The owner of a database must not disturb a dump or a drill, yet its checks need their zone. */
     bool is_guarded =
         s->is_operators_dump && of == s->database && strcmp(prefix, SETTING_PLAIN) == 0;
@@ -277,8 +276,8 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
             continue;
         if (s->replication && of == s->database && strcasecmp(o->name + n, "role") == 0)
             continue; /* the database's owner could take the right to replicate away with it */
-        if (of == s->database && !is_dump && strcasecmp(o->name + n, "include_placement") == 0)
-            continue; /* the database's owner could make a load fail or lose its residencies */
+        if (ignored != NULL && strcasecmp(o->name + n, ignored) == 0)
+            continue;
         if (is_guarded && !setting_affects_values(o->name + n))
             continue;
         name = converts ? shared_text_to_bytes(o->name + n, &mem) : o->name + n;
@@ -297,6 +296,17 @@ static bool is_operators_dump(const struct session *s, const struct catalog *c,
             same_text(application_name, "meridian backup drill")) &&
            (s->env.user->superuser || (s->who.login == 0 && role == NULL) /* it is trusted */ ||
             (role != NULL && roles_has_rights_of(c, role->id, ROLES_READ_ALL_DATA_ID)));
+}
+
+/* An ordinary owner must not make a superuser's load fail or lose its residencies. `role` is NULL
+ * for a client that is trusted without one. */
+static const char *ignored_default(const struct catalog *c, const struct object *database,
+                                   const struct object *role)
+{
+    return database != NULL && database->owner != 0 && !roles_is_superuser(c, database->owner) &&
+                   (role == NULL || roles_is_superuser(c, role->id))
+               ? "include_placement"
+               : NULL;
 }
 
 /* No cast reads an offset of 16 hours or more, so a dump in such a zone could not be loaded. */
@@ -321,13 +331,13 @@ void session_begin_settings(struct session *s, const char *application_name)
     if (database != NULL && database->stores_bytes)
         settings_tell_byte_database(s->settings);
     if (c != NULL) {
-        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL, application_name);
+        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL, NULL);
         s->is_operators_dump = is_operators_dump(s, c, role, application_name);
-        begin_with(s, c, s->database, SETTING_PLAIN, application_name);
+        begin_with(s, c, s->database, SETTING_PLAIN, ignored_default(c, database, role));
     }
     if (role != NULL) {
-        begin_with(s, c, role->id, SETTING_PLAIN, application_name);
-        begin_with(s, c, role->id, role_setting_prefix(s->database, here), application_name);
+        begin_with(s, c, role->id, SETTING_PLAIN, NULL);
+        begin_with(s, c, role->id, role_setting_prefix(s->database, here), NULL);
     }
     if (same_text(application_name, "pg_dump"))
         keep_dump_loadable(s);
