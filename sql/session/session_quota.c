@@ -187,8 +187,8 @@ enum status session_charge_load(void *session, uint32_t owner, size_t bytes, str
 
 /* Sizes */
 
-static enum status find_database(const struct catalog *all, const struct func_named *of,
-                                 uint32_t *out, struct err *err)
+static enum status find_database(const struct session *s, const struct catalog *all,
+                                 const struct func_named *of, uint32_t *out, struct err *err)
 {
     const struct object *o;
     char name[TENANT_NAME_MAX];
@@ -202,6 +202,8 @@ static enum status find_database(const struct catalog *all, const struct func_na
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)of->name.len, (const char *)of->name.ptr);
     *out = strcmp(name, "postgres") == 0 ? CATALOG_THE_DATABASE : catalog_database(all, name);
+    if (*out == 0 && s->catalog != NULL && catalog_database(s->catalog, name) != 0)
+        return ST_NOTFOUND; /* it was dropped after pg_database was read */
     return *out != 0 ? ST_OK
                      : err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME,
                                "database \"%s\" does not exist", name);
@@ -217,7 +219,7 @@ static enum status measure_database(struct session *s, const struct func_named *
     enum status st = all == NULL ? ST_NOTFOUND : ST_OK;
 
     TRY(st);
-    TRY(find_database(all, of, &id, err));
+    TRY(find_database(s, all, of, &id, err));
     database = id == CATALOG_THE_DATABASE ? rights_database(all) : *catalog_object_by_id(all, id);
     if (!roles_has_rights_of(all, role, ROLES_READ_ALL_STATS_ID))
         TRY(rights_check(all, role, &database, RIGHT_CONNECT, err));

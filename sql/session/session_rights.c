@@ -160,6 +160,8 @@ static enum status find_database(const struct session *s, const char *name, stru
     *out = rights_database(s->who.by);
     if (name == NULL || strcmp(name, out->name) == 0)
         return ST_OK;
+    if (catalog_database(s->catalog, name) != 0) /* it was dropped after pg_database was read */
+        return ST_NOTFOUND;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
                    name);
 }
