@@ -3,6 +3,7 @@
 #include "base/arena_array.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/catalog/exclusion.h"
+#include "sql/ddl/ddl_extension.h"
 #include "sql/reject.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "sql/types/range.h"
@@ -120,7 +121,7 @@ enum status ddl_check_exclusion(const struct change *c, const struct table *t,
         return err_hint(err, "They support = and <> for ordered types, and && for range types.");
     }
     if (e == NULL || extension_installed(c->catalog, e) != NULL)
-        return ST_OK;
+        return ddl_check_extension_use(c, t, e, err);
     (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                   "only range types have an operator class for access method \"gist\"");
     return err_hint(err, "Run CREATE EXTENSION %s.", e->name);

@@ -218,6 +218,27 @@ static bool may_take_over(const struct change *c, const struct extension_stmt *s
            (s->schema == NULL || !is_staging_name(s->schema));
 }
 
+/* If that restore fails, it drops the extension with all that uses it. */
+static enum status check_not_held(const struct change *c, const struct object *installed,
+                                  struct err *err)
+{
+    if (installed == NULL || !extension_is_staged(c->catalog, installed))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "extension \"%s\" belongs to a restore that has not ended",
+                  installed->extension->of->name);
+    return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
+                    extension_schema_name(c->catalog, installed));
+}
+
+enum status ddl_check_extension_use(const struct change *c, const struct table *t,
+                                    const struct extension *e, struct err *err)
+{
+    return e == NULL || schema_is_staged(c->catalog, t->schema)
+               ? ST_OK
+               : check_not_held(c, extension_installed(c->catalog, e), err);
+}
+
 static enum status create(struct change *c, const struct extension_stmt *s, struct err *err)
 {
     const struct ident *name = &s->names.items[0];
@@ -231,13 +252,8 @@ static enum status create(struct change *c, const struct extension_stmt *s, stru
     }
     if (!extension_is_built_in(e) && (installed == NULL || may_take_over(c, s, installed)))
         return install(c, s, e, installed, err);
-    /* Nothing can use it there, and it is dropped if that restore fails. */
-    if (installed != NULL && extension_is_staged(c->catalog, installed)) {
-        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                      "extension \"%s\" belongs to a restore that has not ended", e->name);
-        return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.",
-                        extension_schema_name(c->catalog, installed));
-    }
+    if (check_not_held(c, installed, err) != ST_OK)
+        return ST_REJECT;
     if (!s->conditional)
         return err_set(err, ST_REJECT, SQLSTATE_DUPLICATE_OBJECT, "extension \"%s\" already exists",
                        e->name);
@@ -259,7 +275,9 @@ static enum status find_own(const struct change *c, const char *name, const stru
     *out = extension_installed(c->catalog, extension_named(name));
     if (*out == NULL)
         return missing(name, err);
-    return ddl_is_free(c) ? ST_OK : ddl_check_owner(c, *out, err);
+    if (ddl_is_free(c))
+        return ST_OK;
+    return ddl_check_owner(c, *out, err) == ST_OK ? check_not_held(c, *out, err) : ST_REJECT;
 }
 
 static enum status drop(struct change *c, const struct extension_stmt *s, struct err *err)

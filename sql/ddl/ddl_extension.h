@@ -13,4 +13,10 @@ enum status ddl_extension(struct change *c, const void *stmt, struct err *err) M
 enum status ddl_check_hidden_type(struct change *c, const struct object *o,
                                   struct err *err) MRD_CHECKED;
 
+/* Refuses (55000) an operator class of an extension that a restore is bringing back, unless the
+ * table is being restored too. `e` may be NULL. */
+struct extension;
+enum status ddl_check_extension_use(const struct change *c, const struct table *t,
+                                    const struct extension *e, struct err *err) MRD_CHECKED;
+
 #endif

@@ -4,6 +4,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/term_class.h"
 #include "sql/ddl/ddl_declared.h"
+#include "sql/ddl/ddl_extension.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_operator_class.h"
 #include "sql/types/multirange.h"
@@ -32,12 +33,13 @@ enum status ddl_check_index_method(const struct create_index_stmt *s, struct err
     return s->unique ? unsupported(s, "unique indexes", err) : ST_OK;
 }
 
-static enum status check_installed(const struct change *c, const struct create_index_stmt *s,
+static enum status check_installed(const struct change *c, const struct table *t,
+                                   const struct create_index_stmt *s,
                                    const struct index_column *col, enum sql_type type,
                                    const struct extension *e, struct err *err)
 {
     if (e == NULL || extension_installed(c->catalog, e) != NULL)
-        return ST_OK;
+        return ddl_check_extension_use(c, t, e, err);
     if (col->opclass == NULL)
         (void)err_set(err, ST_REJECT, SQLSTATE_UNDEFINED_OBJECT,
                       "data type %s has no default operator class for access method \"%s\"",
@@ -54,9 +56,9 @@ static bool names_gist_trigrams(const struct create_index_stmt *s, const struct 
     return uses(s, "gist") && col->opclass != NULL && strcmp(col->opclass, "gist_trgm_ops") == 0;
 }
 
-static enum status choose_class(const struct change *c, const struct create_index_stmt *s,
-                                const struct index_column *col, enum sql_type type, uint8_t *out,
-                                struct err *err)
+static enum status choose_class(const struct change *c, const struct table *t,
+                                const struct create_index_stmt *s, const struct index_column *col,
+                                enum sql_type type, uint8_t *out, struct err *err)
 {
     bool is_default = col->opclass == NULL || (type == TYPE_HSTORE && uses(s, "gist") &&
                                                strcmp(col->opclass, "gist_hstore_ops") == 0);
@@ -72,16 +74,16 @@ static enum status choose_class(const struct change *c, const struct create_inde
         return err_hint(err,
                         "See docs/sql/types-and-objects.md. For a scalar column, name no class.");
     }
-    TRY(check_installed(c, s, col, type, term_class_extension(class), err));
+    TRY(check_installed(c, t, s, col, type, term_class_extension(class), err));
     TRY(term_class_check(class, type, err));
     *out = (uint8_t) class;
 out:
     return st;
 }
 
-static enum status check_ordered(const struct change *c, const struct create_index_stmt *s,
-                                 const struct index_column *col, const struct column *column,
-                                 struct err *err)
+static enum status check_ordered(const struct change *c, const struct table *t,
+                                 const struct create_index_stmt *s, const struct index_column *col,
+                                 const struct column *column, struct err *err)
 {
     if (row_check_key_type(column, err) != ST_OK)
         return err == NULL ? ST_REJECT : err_position(err, col->pos);
@@ -90,7 +92,7 @@ static enum status check_ordered(const struct change *c, const struct create_ind
     if (!uses(s, "gist") || col->opclass != NULL)
         return ST_OK;
     if (!type_is_range(column->type) && !type_is_multirange(column->type))
-        return check_installed(c, s, col, column->type, extension_named("btree_gist"), err);
+        return check_installed(c, t, s, col, column->type, extension_named("btree_gist"), err);
     if (col->op == NULL)
         ddl_notice(c->env, SQLSTATE_FEATURE_NOT_SUPPORTED, "NOTICE",
                    "an index of ranges serves comparisons, but not overlap or containment");
@@ -134,8 +136,8 @@ enum status ddl_choose_classes(const struct change *c, const struct create_index
     for (size_t i = 0; i < io->n_parts; i++) {
         const struct column *column = &t->columns[io->parts[i].column];
 
-        TRY(inverted ? choose_class(c, s, &s->columns[i], column->type, &io->classes[i], err)
-                     : check_ordered(c, s, &s->columns[i], column, err));
+        TRY(inverted ? choose_class(c, t, s, &s->columns[i], column->type, &io->classes[i], err)
+                     : check_ordered(c, t, s, &s->columns[i], column, err));
     }
     if (uses(s, "hash") && io->exclusion == NULL)
         TRY(choose_hash(c, s, t, io, err));
