@@ -120,7 +120,6 @@ struct bx *bind_field_at(struct binder *b, struct bx *record, size_t i, int pos)
     const struct record_field *f = &shape_of(b, record)->fields[i];
     struct bx *e = call_of(b, &func_field, f->value.type, 5, pos);
 
-    b->takes_field |= b->default_depth == 0;
     e->typmod = f->typmod;
     e->decl = decl_of_record_field(b, record, i);
     e->func.args[0] = record;
@@ -355,6 +354,7 @@ enum status bind_row_items(struct binder *b, struct block *k, const struct expr 
             bx_append(b, &values, &n, x);
             continue;
         }
+        b->takes_field |= b->default_depth == 0 && (item->kind != EXPR_STAR || x->kind != BX_FUNC);
         for (size_t f = 0; f < shape_of(b, x)->n; f++) {
             if (is_all_fields(item) && field_name(b, x, f) != NULL)
                 note_named_field(b, x, f);
@@ -578,6 +578,7 @@ enum status bx_field(struct binder *b, struct bx *record, const char *name, int 
         return no_field(record->type, name, pos, err);
     if (own_field_called(b, record, name) == shape->n)
         bind_note_field(b, record->type, i, NULL);
+    b->takes_field |= b->default_depth == 0;
     *out = bind_field_at(b, record, i, pos);
     return ST_OK;
 }

@@ -13,6 +13,7 @@
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_names.h"
 #include "sql/bind/stored_settings.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
@@ -649,14 +650,45 @@ out:
     return st;
 }
 
+/* The operator who loads a dump has not chosen to run the code in it, unlike other writers. */
+static bool is_superusers_load(const struct func_env *env)
+{
+    return env != NULL && env->user != NULL && env->user->superuser && !env->user->is_job &&
+           dump_is_reading(env) && !routine_bodies_are_checked(env);
+}
+
+static enum status bind_conditions(const struct bind_options *opts, const struct table *t,
+                                   struct table_rules *io, struct err *err)
+{
+    struct bind_options own = *opts;
+    struct acting acting = {0};
+    enum status st;
+
+    if (is_superusers_load(opts->env)) {
+        struct func_env *env = ARENA_COPY(opts->mem, opts->env, 1, 0);
+        struct func_user *owner = arena_alloc(opts->mem, sizeof *owner);
+
+        *owner = roles_owner_of(opts->catalog, t, env->user);
+        owner->current = arena_strdup(opts->mem, owner->current != NULL ? owner->current : "");
+        owner->is_job = true; /* a superuser's table runs other roles' code as they do */
+        io->checker = env->user = owner;
+        own.env = env;
+        acting = acting_begin(env, owner);
+    }
+    TRY(bind_column_domains(&own, t, io, err));
+    TRY(bind_checks(&own, t, io, err));
+out:
+    acting_end(acting);
+    return st;
+}
+
 enum status bind_rules(const struct bind_options *opts, const struct table *t,
                        struct table_rules *out, struct err *err)
 {
     struct table_rules rules = {0};
     enum status st = ST_OK;
 
-    TRY(bind_column_domains(opts, t, &rules, err));
-    TRY(bind_checks(opts, t, &rules, err));
+    TRY(bind_conditions(opts, t, &rules, err));
     for (uint16_t i = 0; i < t->n_columns; i++) {
         const struct column *c = &t->columns[i];
 

@@ -128,7 +128,7 @@ static enum status bind_row_cast(struct binder *b, struct block *k, const struct
     TRY(type != TYPE_UNKNOWN ? coerce(b, arg, type, CAST_EXPLICIT, out, err)
                              : coerce_record(b, arg, shape, CAST_EXPLICIT, out, err));
     if (!is_null_cast(e))
-        TRY(bind_row_domains(b, relation, out, err));
+        TRY(bind_cast_domains(b, relation, arg, out, err));
 out:
     return st;
 }
@@ -199,8 +199,8 @@ enum status bind_cast(struct binder *b, struct block *k, const struct expr *e, s
     if (to.domain != 0)
         TRY(bind_to_domain(b, *out, &to, out, err));
     else if (type_is_composite(to.type) && !is_null_cast(e))
-        TRY(bind_row_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(to.type)), out,
-                             err));
+        TRY(bind_cast_domains(b, catalog_object_by_id(b->opts->catalog, type_user_id(to.type)), arg,
+                              out, err));
     else if (row_type_has_domain(b->opts->catalog, to.type) && !is_null_cast(e))
         TRY(bind_inner_domains(b, out, err));
 out:

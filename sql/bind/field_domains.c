@@ -4,6 +4,7 @@
 #include "sql/bind/declared.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
+#include "sql/func/func_record.h"
 
 static struct bx *is_null(struct binder *b, struct bx *arg)
 {
@@ -105,8 +106,33 @@ out:
     return st;
 }
 
+/* A value that has the domain already may be older than a check that is NOT VALID. */
+static void omit_known_domains(struct binder *b, const struct bx *source, struct named_type *io,
+                               size_t n)
+{
+    const struct shape *shape = source != NULL ? shape_of(b, source) : NULL;
+
+    if (shape == NULL || shape->n != n || source->kind != BX_FUNC ||
+        !func_makes_row(source->func.func) || source->type != TYPE_RECORD)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        if (shape->fields[i].value.type != io[i].type)
+            return; /* the fields of a partition's row may then be matched by name */
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (io[i].domain != 0 && decl_of_record_field(b, source, i).domain == io[i].domain)
+            io[i] = (struct named_type){.type = TYPE_UNKNOWN};
+    }
+}
+
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err)
+{
+    return bind_cast_domains(b, relation, NULL, io, err);
+}
+
+enum status bind_cast_domains(struct binder *b, const struct object *relation,
+                              const struct bx *source, struct bx **io, struct err *err)
 {
     const struct column *c;
     struct named_type *types;
@@ -121,6 +147,7 @@ enum status bind_row_domains(struct binder *b, const struct object *relation, st
             types[n++] =
                 (struct named_type){c->type, c->typmod, c->domain, c->domain_items, c->collation};
     }
+    omit_known_domains(b, source, types, n);
     return bind_field_domains(b, types, io, err);
 }
 

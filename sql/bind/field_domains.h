@@ -17,6 +17,9 @@ enum status bind_field_domains(struct binder *b, const struct named_type *types,
 /* The same for a row of `relation`, which may be NULL. */
 enum status bind_row_domains(struct binder *b, const struct object *relation, struct bx **io,
                              struct err *err) MRD_CHECKED;
+/* The same for a cast of `source`, whose fields are not checked again for their own domains. */
+enum status bind_cast_domains(struct binder *b, const struct object *relation,
+                              const struct bx *source, struct bx **io, struct err *err) MRD_CHECKED;
 /* The same for a record whose shape declares the domains, as that of a temporary table does. */
 enum status bind_shape_domains(struct binder *b, struct bx **io, struct err *err) MRD_CHECKED;
 /* The same for a value of a named row type, or an array of one. */

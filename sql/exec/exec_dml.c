@@ -235,13 +235,14 @@ static enum status check_row(struct node *n, const struct datum *row, struct err
     return st == ST_OK ? rules_check(&e, row, err) : st;
 }
 
-static enum status check_updated_row(struct node *n, const struct datum *row, struct err *err)
+static enum status check_updated_row(struct node *n, const struct datum *old,
+                                     const struct datum *row, struct err *err)
 {
     struct rules_env e = rules_of(n);
     const struct dml *update = has_before_row(n, TRIGGER_UPDATE) ? NULL : dml_of(n);
     enum status st = policies_check(n, CHECK_UPDATED, row, err);
 
-    return st == ST_OK ? rules_check_update(&e, update, row, err) : st;
+    return st == ST_OK ? rules_check_update(&e, update, old, row, err) : st;
 }
 
 /* WITH CHECK OPTION comes after all that the table itself asks. The row is left in the target's slots. */
@@ -601,7 +602,7 @@ static enum status conflict_update(struct node *n, struct bytes old_key, struct 
     if (!*out_done)
         return run_may_not_write(n->run, old_key);
     TRY(check_stays(n, fresh, "ON CONFLICT DO UPDATE", err));
-    TRY(check_updated_row(n, fresh, err));
+    TRY(check_updated_row(n, old, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(note_change(n, old, fresh, err));
     TRY(check_views(n, fresh, err));
@@ -1181,7 +1182,8 @@ static enum status move_row(struct node *n, const struct dml *to, const struct d
     struct rules_env rules = rules_of(n);
     enum status st = ST_OK;
 
-    TRY(rules_check_assigned(&rules, has_before_row(n, TRIGGER_UPDATE) ? NULL : from, row, err));
+    TRY(rules_check_assigned(&rules, has_before_row(n, TRIGGER_UPDATE) ? NULL : from, old, row,
+                             err));
     if (dml_of(n)->triggers != NULL)
         TRY(before_change(n, old, &none, out_done, err));
     if (!*out_done)
@@ -1212,7 +1214,7 @@ static enum status update_row(struct node *n, const struct datum *old,
         TRY(router_by_key(n->dml.router, *io_fresh, n->row_mem, &to, err));
     if (to != dml_of(n))
         return move_row(n, to, old, io_fresh, out_done, err);
-    TRY(check_updated_row(n, *io_fresh, err));
+    TRY(check_updated_row(n, old, *io_fresh, err));
     TRY(write_update(&w, old, *io_fresh, err));
     TRY(note_change(n, old, *io_fresh, err));
 out:

@@ -548,7 +548,7 @@ static enum status change_child(struct foreign *f, const struct event *e, struct
         TRY(rules_fit_partition(&rules, fresh, &stays, err));
     if (!stays)
         return move_child(f, e->link, a, &w, old, fresh, err);
-    TRY(rules_check(&rules, fresh, err));
+    TRY(rules_check_update(&rules, NULL, old, fresh, err));
     TRY(write_update(&w, old, fresh, err));
     TRY(batch_note_update(f, t, old, fresh, err));
     /* The child's type may round the new key back to the old one. foreign_note() checks only keys

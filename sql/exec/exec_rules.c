@@ -6,6 +6,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/expr/author.h"
 #include "sql/types/current_value.h"
+#include "sql/types/datum_same.h"
 #include "sql/types/utf8.h"
 
 enum { SHOWN_VALUE_MAX = 64 };
@@ -85,24 +86,31 @@ static bool is_needed(const struct table *t, const struct row_value *v, const st
     return v->guards == 0;
 }
 
+/* Makes scope->env a copy of `env` in which `owner` acts, until author_leave(). */
+static void enter_owner(struct author_scope *scope, const struct func_env *env,
+                        const struct func_user *owner)
+{
+    scope->user = *owner;
+    scope->user.session = env->user->session;
+    scope->user.superuser_name = env->user->superuser_name;
+    scope->user.on_behalf = env->user;
+    scope->env = *env;
+    scope->env.user = &scope->user;
+    scope->acting = acting_begin(env, &scope->user);
+}
+
 /* A domain's check, or a function that is declared immutable, may still have effects. It must not
  * get the privileges of a role that merely deletes a row or alters the table. */
-static enum status eval_as_owner(const struct row_value *v, struct eval *ev, struct func_env *env,
-                                 struct datum *out, struct err *err)
+static enum status eval_as_owner(const struct row_value *v, struct eval ev, struct datum *out,
+                                 struct err *err)
 {
-    const struct func_user *caller = env->user;
-    struct func_user owner = *v->owner;
-    struct acting acting;
+    struct author_scope scope;
     enum status st;
 
-    owner.session = caller->session;
-    owner.superuser_name = caller->superuser_name;
-    owner.on_behalf = caller;
-    acting = acting_begin(env, &owner);
-    env->user = &owner;
-    st = bx_eval_typed(v->value, ev, out, err);
-    acting_end(acting);
-    env->user = caller;
+    enter_owner(&scope, ev.env, v->owner);
+    ev.env = &scope.env;
+    st = bx_eval_typed(v->value, &ev, out, err);
+    author_leave(&scope);
     return st;
 }
 
@@ -126,7 +134,7 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
         env.zone = c->zone;
     plain.env = &env;
     if (env.user != NULL && env.user->role != v->owner->role)
-        return eval_as_owner(v, &plain, &env, &row[v->column], err);
+        return eval_as_owner(v, plain, &row[v->column], err);
     return bx_eval_typed(v->value, &plain, &row[v->column], err);
 }
 
@@ -283,16 +291,40 @@ static bool may_assign(const struct dml *update, size_t column)
     return false;
 }
 
+/* Evaluates a domain, or else the condition of a check, as the rules' checker. */
+static __attribute__((noinline)) enum status
+test_as_checker(const struct rules_env *e, const struct row_domain *d, const struct bx *cond,
+                const struct datum *row, bool *out_holds, struct err *err)
+{
+    struct author_scope scope;
+    const struct rules_env own = {e->table, e->rules, &scope.env, e->mem};
+    enum status st;
+
+    enter_owner(&scope, e->env, e->rules->checker);
+    st = d != NULL ? domain_check(d->domain, &row[d->column], own.env, own.mem, err)
+                   : rule_holds(&own, cond, row, out_holds, err);
+    author_leave(&scope);
+    return st;
+}
+
+static bool is_unchanged(const struct datum *old, const struct datum *fresh)
+{
+    return datum_is_same(old, fresh) && (old->null || !datum_is_respelled(old, fresh));
+}
+
 enum status rules_check_assigned(const struct rules_env *e, const struct dml *update,
-                                 const struct datum *row, struct err *err)
+                                 const struct datum *old, const struct datum *row, struct err *err)
 {
     for (size_t i = 0; i < e->rules->n_domains; i++) {
         const struct row_domain *d = &e->rules->domains[i];
         enum status st;
 
-        if (update != NULL && !may_assign(update, d->column))
+        if (update != NULL ? !may_assign(update, d->column)
+                           : old != NULL && is_unchanged(&old[d->column], &row[d->column]))
             continue;
-        st = domain_check(d->domain, &row[d->column], e->env, e->mem, err);
+        st = e->rules->checker != NULL
+                 ? test_as_checker(e, d, NULL, row, NULL, err)
+                 : domain_check(d->domain, &row[d->column], e->env, e->mem, err);
         if (st != ST_OK)
             return st;
     }
@@ -301,7 +333,7 @@ enum status rules_check_assigned(const struct rules_env *e, const struct dml *up
 
 enum status rules_check_domains(const struct rules_env *e, const struct datum *row, struct err *err)
 {
-    return rules_check_assigned(e, NULL, row, err);
+    return rules_check_assigned(e, NULL, NULL, row, err);
 }
 
 enum status rules_route(const struct rules_env *e, const struct partition_key *key,
@@ -360,7 +392,7 @@ enum status rules_outside_partition(const struct rules_env *e, const struct datu
 
 enum status rules_check(const struct rules_env *e, const struct datum *row, struct err *err)
 {
-    return rules_check_update(e, NULL, row, err);
+    return rules_check_update(e, NULL, NULL, row, err);
 }
 
 static enum status check_types(const struct rules_env *e, const struct dml *update,
@@ -378,12 +410,12 @@ static enum status check_types(const struct rules_env *e, const struct dml *upda
 }
 
 enum status rules_check_update(const struct rules_env *e, const struct dml *update,
-                               const struct datum *row, struct err *err)
+                               const struct datum *old, const struct datum *row, struct err *err)
 {
     enum status st = e->rules->has_user_types ? check_types(e, update, row, err) : ST_OK;
 
     if (st == ST_OK && e->rules->n_domains > 0)
-        st = rules_check_assigned(e, update, row, err);
+        st = rules_check_assigned(e, update, old, row, err);
     return st == ST_OK ? rules_check_table(e, row, err) : st;
 }
 
@@ -397,7 +429,8 @@ enum status rules_check_table(const struct rules_env *e, const struct datum *row
     for (size_t i = 0; i < e->rules->n_checks; i++) {
         const struct row_check *c = &e->rules->checks[i];
 
-        TRY(rule_holds(e, c->cond, row, &holds, err));
+        TRY(e->rules->checker != NULL ? test_as_checker(e, NULL, c->cond, row, &holds, err)
+                                      : rule_holds(e, c->cond, row, &holds, err));
         if (holds)
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_CHECK_VIOLATION,

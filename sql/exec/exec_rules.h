@@ -55,12 +55,15 @@ enum status rules_apply_alone(enum status (*apply)(const struct rules_env *, str
  * arbiters: bit i is index i; 0 means all. */
 enum status rules_complete_proposed(const struct rules_env *e, uint64_t arbiters, struct datum *row,
                                     bool *io_incomplete, struct err *err) MRD_CHECKED;
-/* As rules_check, but of the domains only those of the columns that the statement assigns. */
+/* As rules_check, but of the domains only those of the columns that the statement assigns. Without
+ * `update`, as after a trigger, those are the columns that differ from `old`, which may be NULL. */
 enum status rules_check_update(const struct rules_env *e, const struct dml *update,
-                               const struct datum *row, struct err *err) MRD_CHECKED;
+                               const struct datum *old, const struct datum *row,
+                               struct err *err) MRD_CHECKED;
 /* The two halves of rules_check_update(): the domains, and all else. */
 enum status rules_check_assigned(const struct rules_env *e, const struct dml *update,
-                                 const struct datum *row, struct err *err) MRD_CHECKED;
+                                 const struct datum *old, const struct datum *row,
+                                 struct err *err) MRD_CHECKED;
 enum status rules_check_table(const struct rules_env *e, const struct datum *row,
                               struct err *err) MRD_CHECKED;
 /* Columns of domains alone. */
