@@ -6,6 +6,7 @@
 
 #include "base/arena_array.h"
 #include "base/clock.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -54,6 +55,15 @@ out:
     return st;
 }
 
+/* The roles that act in a restore have no USAGE on its staging schemas. */
+static bool may_use_schema(void *session, uint32_t id)
+{
+    const struct session *s = session;
+
+    return session_may_use_schema(session, id) ||
+           is_staging_name(catalog_schema_name(s->catalog, id));
+}
+
 enum status restore_open_session(struct restore_run *run, struct err *err)
 {
     /* Whatever ALTER ROLE and ALTER DATABASE have set. */
@@ -85,8 +95,7 @@ enum status restore_open_session(struct restore_run *run, struct err *err)
     run->session->env.defers_calls = true;
     if (run->request.requester[0] != '\0')
         run->session->routines.requester = run->request.requester;
-    /* The script grants privileges as their grantors, who have no USAGE on a staging schema. */
-    settings_path(run->session->settings)->usable = NULL;
+    settings_path(run->session->settings)->usable = may_use_schema;
 out:
     return st;
 }
