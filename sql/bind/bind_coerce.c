@@ -324,7 +324,8 @@ static enum status input_literal(struct binder *b, const struct bx *e, enum sql_
         return st;
     }
     if (b->opts->by_names && !e->konst.null && reads_settings(to))
-        binder_shared(b)->styles |= stored_literal_styles(to, e->konst.s, b->opts->env, b->mem);
+        binder_shared(b)->styles |=
+            stored_literal_settings(to, typmod, e->konst.s, b->opts->env, b->mem);
     if (b->opts->by_names && type_user_id(to) != 0)
         binder_shared(b)->n_labels += type_user_id(to) == binder_shared(b)->watched ||
                                       row_type_contains(b->opts->catalog, to, changes_meaning);

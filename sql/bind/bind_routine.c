@@ -7,6 +7,7 @@
 #include "sql/bind/field_domains.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/routine_qualifiers.h"
+#include "sql/bind/stored_settings.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/rights.h"
@@ -389,8 +390,10 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
     /* Most are VOLATILE only because nobody said otherwise: an index can be sought with them all the same. */
     if (r->value != NULL && !r->steps[0].bound.impure && r->func.volatility == FUNC_VOLATILE)
         r->func.volatility = FUNC_STABLE;
-    if (r->value != NULL)
+    if (r->value != NULL) {
         r->func.resolution = resolution_of(r->value, o->shared->called);
+        o->shared->styles |= stored_body_settings(&body->b, r->value);
+    }
     r->ready = true;
 out:
     o->shared->called = called_outside;

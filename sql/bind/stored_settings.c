@@ -1,85 +1,193 @@
 #include "sql/bind/stored_settings.h"
 
+#include "sql/bind/bind_int.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/row.h"
+#include "sql/catalog/row_type.h"
+#include "sql/types/multirange.h"
+#include "sql/types/range.h"
 #include "sql/types/type_catalog.h"
 #include "sql/types/zone_image.h"
 
+/* What a value may depend on. The first four are the settings that change how a literal is read. */
+enum {
+    READS_DMY = 1 << 0,
+    READS_YMD = 1 << 1,
+    READS_STANDARD_INTERVAL = 1 << 2,
+    READS_ZONE = 1 << 3,
+    READS_DATE_STYLE = 1 << 4,
+    READS_INTERVAL_STYLE = 1 << 5,
+    READS_FLOAT_DIGITS = 1 << 6,
+    READS_BYTEA_OUTPUT = 1 << 7,
+    READS_ALL = (1 << 8) - 1,
+    READS_TIME_SETTINGS = READS_FLOAT_DIGITS - 1
+};
+
 struct search {
-    const struct text_style *style; /* NULL: it looks for the zone */
+    unsigned settings; /* READS_ bits */
     const struct routine *seen[ROUTINES_MAX];
     size_t n_seen;
     bool suspects;        /* a body that it cannot see */
     bool distrusts_calls; /* any stable built-in function may read a setting */
-    bool in_text;         /* of a body, whose literals each session reads anew */
 };
 
-/* The styles that change how a literal is read. A set of them has one bit for each. */
-static const struct text_style input_styles[] = {{.date_order = DATE_ORDER_DMY},
-                                                 {.date_order = DATE_ORDER_YMD},
-                                                 {.interval = INTERVAL_STANDARD}};
-enum { N_INPUT_STYLES = sizeof input_styles / sizeof input_styles[0] };
-
-static bool is_among(const struct text_style *style, unsigned styles)
+/* Returns the settings in which the style differs from the default. */
+static unsigned settings_of_style(const struct text_style *s)
 {
-    for (size_t i = 0; style != NULL && i < N_INPUT_STYLES; i++) {
-        const struct text_style *s = &input_styles[i];
-
-        if ((styles >> i & 1) != 0 &&
-            (s->date_order != DATE_ORDER_MDY ? s->date_order == style->date_order
-                                             : s->interval == style->interval))
-            return true;
-    }
-    return false;
+    return (s->date_order == DATE_ORDER_DMY ? READS_DMY | READS_DATE_STYLE : 0) |
+           (s->date_order == DATE_ORDER_YMD ? READS_YMD | READS_DATE_STYLE : 0) |
+           (s->date_form != DATE_FORM_ISO ? READS_DATE_STYLE : 0) |
+           (s->interval == INTERVAL_STANDARD ? READS_STANDARD_INTERVAL : 0) |
+           (s->interval != INTERVAL_POSTGRES ? READS_INTERVAL_STYLE : 0) |
+           (s->float_cut != 0 ? READS_FLOAT_DIGITS : 0) |
+           (s->bytea_escape ? READS_BYTEA_OUTPUT : 0);
 }
 
 /* Returns the value in a form that can be compared, or nothing if the text is invalid. */
-static struct bytes read_in_style(enum sql_type type, struct bytes text, struct func_env env,
-                                  const struct text_style *style, struct arena *mem)
+static struct bytes read_literal(enum sql_type type, int32_t typmod, struct bytes text,
+                                 const struct func_env *env, struct arena *mem)
 {
     struct datum v;
     struct err why;
 
-    env.style = style;
-    return datum_input_typmod(type, -1, text, &env, mem, &v, &why) == ST_OK
+    return datum_input_typmod(type, typmod, text, env, mem, &v, &why) == ST_OK
                ? datum_output_exact(&v, NULL, mem)
                : bytes_str("");
 }
 
-unsigned stored_literal_styles(enum sql_type type, struct bytes text, const struct func_env *env,
-                               struct arena *mem)
+unsigned stored_literal_settings(enum sql_type type, int32_t typmod, struct bytes text,
+                                 const struct func_env *env, struct arena *mem)
 {
+    static const struct {
+        unsigned setting;
+        struct text_style style;
+        struct zone zone;
+    } others[] = {{READS_DMY, .style.date_order = DATE_ORDER_DMY},
+                  {READS_YMD, .style.date_order = DATE_ORDER_YMD},
+                  {READS_STANDARD_INTERVAL, .style.interval = INTERVAL_STANDARD},
+                  {READS_ZONE, .zone.first_s = 3600}};
     const enum sql_type item = type_is_array(type) ? type_item_of(type) : type;
-    unsigned styles = 0;
+    struct func_env other = *env;
+    unsigned found = 0;
     struct bytes plain;
 
     if (!type_is_record(item) && strchr("DTR", type_info(item)->category) == NULL)
         return 0;
-    plain = read_in_style(type, text, *env, NULL, mem);
-    for (size_t i = 0; i < N_INPUT_STYLES; i++)
-        styles |= (unsigned)!bytes_eq(read_in_style(type, text, *env, &input_styles[i], mem), plain)
-                  << i;
-    return styles;
+    other.style = NULL;
+    other.zone = NULL;
+    plain = read_literal(type, typmod, text, &other, mem);
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        other.style = &others[i].style;
+        other.zone = others[i].zone.first_s != 0 ? &others[i].zone : NULL;
+        if (!bytes_eq(read_literal(type, typmod, text, &other, mem), plain))
+            found |= others[i].setting;
+    }
+    return found;
 }
 
-static bool is_read_by_setting(const struct search *s, enum sql_type type, bool is_mutable)
+/* Returns the settings that a conversion from or to the type may read. It leaves out the fields of
+ * rows, which only the binder knows. */
+static unsigned settings_of_type(enum sql_type type)
 {
-    const struct text_style *style = s->style;
-
     if (type_is_array(type))
         type = type_item_of(type);
-    if (style == NULL)
-        return is_mutable && (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMETZ);
-    if (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMESTAMP || type == TYPE_DATE)
-        return is_mutable &&
-               (style->date_form != DATE_FORM_ISO || style->date_order != DATE_ORDER_MDY);
-    if (type == TYPE_INTERVAL)
-        return is_mutable && style->interval != INTERVAL_POSTGRES;
-    if (type == TYPE_FLOAT4 || type == TYPE_FLOAT8)
-        return style->float_cut != 0;
-    return type == TYPE_BYTEA && style->bytea_escape;
+    if (type_is_multirange(type))
+        type = multirange_range_type(type);
+    if (type_is_range(type))
+        type = range_subtype(type);
+    return (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMETZ ? READS_ZONE : 0) |
+           (type == TYPE_TIMESTAMPTZ || type == TYPE_TIMESTAMP || type == TYPE_DATE
+                ? READS_DATE_STYLE
+                : 0) |
+           (type == TYPE_INTERVAL ? READS_INTERVAL_STYLE : 0) |
+           (type == TYPE_FLOAT4 || type == TYPE_FLOAT8 ? READS_FLOAT_DIGITS : 0) |
+           (type == TYPE_BYTEA ? READS_BYTEA_OUTPUT : 0);
+}
+
+/* A record without a shape may hold anything. */
+static unsigned settings_of_fields(struct binder *b, enum sql_type type, const struct shape *shape)
+{
+    unsigned found = 0;
+
+    if (!type_is_record(type))
+        return 0;
+    if (type_user_id(type) != 0)
+        return row_type_gather(b->opts->catalog, type, settings_of_type);
+    if (shape == NULL)
+        return READS_ALL;
+    for (size_t i = 0; i < shape->n; i++) {
+        type = shape->fields[i].value.type;
+        found |= settings_of_type(type) | settings_of_fields(b, type, NULL);
+    }
+    return found;
+}
+
+struct operands {
+    struct binder *b; /* NULL: the fields of rows are left out */
+    unsigned found;
+};
+
+static void add_settings(struct operands *o, const struct bx *e)
+{
+    o->found |= settings_of_type(e->type);
+    if (o->b != NULL)
+        o->found |= settings_of_fields(o->b, e->type,
+                                       e->type == TYPE_RECORD ? shape_at(o->b, e->typmod) : NULL);
+}
+
+static bool add_operand(void *arg, struct bx **child)
+{
+    add_settings(arg, *child);
+    return true;
+}
+
+/* It is only stable because other fields depend on the zone. */
+static bool is_epoch(const struct bx *e)
+{
+    const char *name = e->func.func->name;
+    const struct bx *field = e->func.args[0];
+
+    return (strcmp(name, "extract") == 0 || strcmp(name, "date_part") == 0) &&
+           field->kind == BX_CONST && !field->konst.null &&
+           bytes_eq(field->konst.s, bytes_str("epoch"));
+}
+
+/* Returns the settings that a cast or a built-in call itself may read. A mutable one is taken to
+ * convert all that it takes and returns. `b` may be NULL. */
+static unsigned settings_of_node(struct binder *b, const struct bx *e)
+{
+    const bool is_call = e->kind == BX_FUNC, is_mutable = bx_has(e, BX_MUTABLE);
+    struct operands o = {.b = is_mutable ? b : NULL};
+
+    if (!is_call && e->kind != BX_CAST && !is_mutable)
+        return 0;
+    /* now() is the same in all sessions. */
+    if (is_call && (e->func.func->routine != NULL || e->func.n == 0 || is_epoch(e)))
+        return 0;
+    add_settings(&o, e);
+    (void)bx_each(e, add_operand, &o); /* it never stops */
+    if (!is_mutable)                   /* the casts of these to text count as immutable */
+        return o.found & (READS_FLOAT_DIGITS | READS_BYTEA_OUTPUT);
+    /* The signatures of jsonb_path_match_tz() and its relatives do not show the zone. */
+    return o.found | (is_call && strstr(e->func.func->name, "_tz") != NULL ? READS_ZONE : 0);
+}
+
+static void add_node(void *arg, const struct bx *e, unsigned level)
+{
+    struct operands *o = arg;
+
+    (void)level;
+    o->found |= settings_of_node(o->b, e);
+}
+
+unsigned stored_body_settings(struct binder *b, const struct bx *e)
+{
+    struct operands o = {.b = b};
+
+    bx_walk(e, add_node, &o);
+    return o.found;
 }
 
 static bool is_new_routine(struct search *s, const struct routine *r)
@@ -96,68 +204,40 @@ static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned le
 
 static bool body_reads_setting(struct search *s, const struct routine *r)
 {
-    bool in_text = s->in_text, found;
-
-    if (is_among(s->style, r->styles))
+    if ((r->styles & s->settings) != 0)
         return true;
     if (r->value == NULL)
         return s->suspects;
-    s->in_text = r->object->function->form == BODY_STRING;
-    found = is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s);
-    s->in_text = in_text;
-    return found;
-}
-
-/* It is only stable because other fields depend on the zone. */
-static bool is_epoch(const struct bx *e)
-{
-    const char *name = e->func.func->name;
-    const struct bx *field = e->func.args[0];
-
-    return (strcmp(name, "extract") == 0 || strcmp(name, "date_part") == 0) &&
-           field->kind == BX_CONST && !field->konst.null &&
-           bytes_eq(field->konst.s, bytes_str("epoch"));
+    return is_new_routine(s, r) && bx_visit(r->value, stop_at_setting, s);
 }
 
 static enum walk_step stop_at_setting(void *arg, const struct bx *e, unsigned level)
 {
     struct search *s = arg;
     const struct routine *r = e->kind == BX_FUNC ? e->func.func->routine : NULL;
-    bool is_mutable = bx_has(e, BX_MUTABLE), found;
 
     (void)level;
-    if (e->kind == BX_CONST && s->in_text && s->style == NULL && !e->konst.null)
-        return is_read_by_setting(s, e->type, true) ? WALK_STOP : WALK_ON;
-    if (e->kind != BX_FUNC && e->kind != BX_CAST)
-        return WALK_ON;
     if (r != NULL)
         return body_reads_setting(s, r) ? WALK_STOP : WALK_ON;
-    if (e->kind == BX_FUNC && is_mutable && s->distrusts_calls)
+    if (e->kind == BX_FUNC && s->distrusts_calls && bx_has(e, BX_MUTABLE))
         return WALK_STOP;
-    /* now() is the same in all sessions. */
-    if (e->kind == BX_FUNC && (e->func.n == 0 || is_epoch(e)))
-        return WALK_ON;
-    found = is_read_by_setting(s, e->type, is_mutable);
-    if (e->kind == BX_CAST)
-        found |= is_read_by_setting(s, e->cast.arg->type, is_mutable);
-    for (size_t i = 0; e->kind == BX_FUNC && i < e->func.n; i++)
-        found |= is_read_by_setting(s, e->func.args[i]->type, is_mutable);
-    return found ? WALK_STOP : WALK_ON;
+    return (settings_of_node(NULL, e) & s->settings) != 0 ? WALK_STOP : WALK_ON;
 }
 
 bool stored_differs_in_style(const struct bx *e, const struct text_style *style)
 {
-    return style != NULL && bx_visit(e, stop_at_setting, &(struct search){.style = style});
+    return style != NULL &&
+           bx_visit(e, stop_at_setting, &(struct search){.settings = settings_of_style(style)});
 }
 
 bool stored_reads_zone(const struct bx *e)
 {
-    return bx_visit(e, stop_at_setting, &(struct search){0});
+    return bx_visit(e, stop_at_setting, &(struct search){.settings = READS_ZONE});
 }
 
 bool stored_may_read_zone(const struct bx *e)
 {
-    return bx_visit(e, stop_at_setting, &(struct search){.suspects = true});
+    return bx_visit(e, stop_at_setting, &(struct search){READS_ZONE, .suspects = true});
 }
 
 /* Returns the name of the column's zone, or NULL if its value does not depend on one. */
@@ -223,19 +303,12 @@ bool stored_needs_zone(const struct bx *e)
 
 bool stored_reads_time_settings(const struct bx *e)
 {
-    for (size_t i = 0; i < N_INPUT_STYLES; i++) {
-        if (stored_differs_in_style(e, &input_styles[i]))
-            return true;
-    }
-    return stored_reads_zone(e);
+    return bx_visit(e, stop_at_setting, &(struct search){.settings = READS_TIME_SETTINGS});
 }
 
 bool stored_may_depend_on_writer(const struct bx *e)
 {
-    static const struct text_style other = {.float_cut = 1, .bytea_escape = true};
-
-    return stored_reads_time_settings(e) ||
-           bx_visit(e, stop_at_setting, &(struct search){.style = &other, .distrusts_calls = true});
+    return bx_visit(e, stop_at_setting, &(struct search){READS_ALL, .distrusts_calls = true});
 }
 
 static bool is_utc(const struct zone *z)

@@ -11,10 +11,14 @@
 
 #include "sql/bind/bind.h"
 
-/* Returns the styles in which the literal means something else than by default, for
- * routine.styles. Each session reads the literals of a quoted body anew. */
-unsigned stored_literal_styles(enum sql_type type, struct bytes text, const struct func_env *env,
-                               struct arena *mem);
+struct binder;
+
+/* Returns the styles and the zone, if they change the literal's meaning, as bits of routine.styles.
+ * Each session reads the literals of a quoted body anew. */
+unsigned stored_literal_settings(enum sql_type type, int32_t typmod, struct bytes text,
+                                 const struct func_env *env, struct arena *mem);
+/* Returns the same bits for what the casts and built-in calls of a body may read. */
+unsigned stored_body_settings(struct binder *b, const struct bx *e);
 /* Returns whether a new computed column records the zone. That holds for every call of a user's
  * function, so that the entries match the rows whatever its body does. */
 bool stored_needs_zone(const struct bx *e);

@@ -88,6 +88,8 @@ struct search {
     const struct catalog *catalog;
     bool (*test)(const struct column *column); /* may be NULL */
     bool found;
+    unsigned (*bits_of)(enum sql_type type); /* may be NULL */
+    unsigned bits;
     int *depths; /* by position in the catalog; 0: not visited */
 };
 
@@ -112,9 +114,10 @@ static int visit(struct search *s, enum sql_type type)
     for (size_t i = 0; i < n; i++) {
         int below;
 
-        if (s->test != NULL && columns[i].hidden)
+        if ((s->test != NULL || s->bits_of != NULL) && columns[i].hidden)
             continue;
         s->found |= s->test != NULL && s->test(&columns[i]);
+        s->bits |= s->bits_of != NULL ? s->bits_of(columns[i].type) : 0;
         below = visit(s, columns[i].type);
         *depth = below >= *depth ? below + 1 : *depth;
     }
@@ -129,6 +132,16 @@ bool row_type_contains(const struct catalog *c, enum sql_type type,
     (void)visit(&s, type);
     free(s.depths);
     return s.found;
+}
+
+unsigned row_type_gather(const struct catalog *c, enum sql_type type,
+                         unsigned (*bits_of)(enum sql_type type))
+{
+    struct search s = {.catalog = c, .bits_of = bits_of};
+
+    (void)visit(&s, type);
+    free(s.depths);
+    return s.bits;
 }
 
 bool row_type_uses(const struct catalog *c, const struct object *o, const struct object *used)

@@ -22,6 +22,9 @@ size_t row_type_count_fields(const struct object *o);
 /* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
 bool row_type_contains(const struct catalog *c, enum sql_type type,
                        bool (*test)(const struct column *column));
+/* Returns the union of the bits of the types of those columns. */
+unsigned row_type_gather(const struct catalog *c, enum sql_type type,
+                         unsigned (*bits_of)(enum sql_type type));
 /* Returns whether the row type of `used` occurs in the columns of `o`, at any depth. */
 bool row_type_uses(const struct catalog *c, const struct object *o, const struct object *used);
 /* Does the row type, or that of the items, have a field of a domain at any depth? */
