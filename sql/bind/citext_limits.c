@@ -1,5 +1,7 @@
 #include "sql/bind/citext_limits.h"
 
+#include <ctype.h>
+
 #include "sql/parse/deparse.h"
 #include "sql/parse/parse.h"
 
@@ -49,4 +51,20 @@ bool citext_fits_nesting(const struct select_stmt *query, struct arena *mem)
 bool citext_expr_fits_nesting(const char *sql, struct arena *mem)
 {
     return is_shallow(arena_printf(mem, "SELECT %s", sql), mem);
+}
+
+bool citext_folds_ahead(const struct bx *e, struct arena *mem, struct datum *out)
+{
+    char *text;
+
+    if (e->kind != BX_CONST || e->konst.null || (e->type != TYPE_UNKNOWN && e->type != TYPE_CITEXT))
+        return false;
+    text = arena_strndup(mem, (const char *)e->konst.s.ptr, e->konst.s.len);
+    for (char *c = text; *c != '\0'; c++) {
+        if (!isascii(*c))
+            return false;
+        *c = (char)tolower(*c);
+    }
+    *out = (struct datum){.type = TYPE_UNKNOWN, .s = bytes_str(text)};
+    return true;
 }

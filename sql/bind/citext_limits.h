@@ -1,5 +1,5 @@
 /*
- * citext_limits.h - tells when the forms of citext_operators.h would be too much for a load.
+ * citext_limits.h - tells when the forms of citext_operators.h would not load.
  *
  * A dump then keeps the written form, which Meridian reads alike with any search path.
  * Pure functions.
@@ -15,5 +15,8 @@ bool citext_may_repeat(const struct bx *operand, size_t n);
 bool citext_fits_nesting(const struct select_stmt *query, struct arena *mem);
 /* The same for the text of an expression. */
 bool citext_expr_fits_nesting(const char *sql, struct arena *mem);
+/* Puts a literal into lower case. Returns false for anything else, and outside ASCII, where the
+ * result depends on the database that loads the dump. */
+bool citext_folds_ahead(const struct bx *e, struct arena *mem, struct datum *out);
 
 #endif

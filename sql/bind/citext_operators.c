@@ -16,7 +16,8 @@
 
 /* The tree that is bound with these notes is our own, so they point into it without const. */
 struct citext_notes {
-    const char *schema, *hstore_schema; /* NULL: it is on the path, or not installed */
+    const char *schema, *hstore_schema,
+        *trgm_schema; /* NULL: it is on the path, or not installed */
     struct arena *mem;
     bool for_dump, changed;
     struct note {
@@ -45,26 +46,18 @@ struct citext_notes {
     size_t n_targets;
 };
 
-static const char *hidden_schema(const struct catalog *c, const struct search_path *path,
-                                 uint32_t extension)
-{
-    const struct extension *e = extension_by_id(extension);
-    const struct object *installed = extension_installed(c, e);
-
-    return installed == NULL || extension_is_visible(c, path, e, NULL)
-               ? NULL
-               : extension_schema_name(c, installed);
-}
-
 static struct citext_notes *notes_new(const struct catalog *c, const struct search_path *path,
                                       bool for_dump, struct arena *mem)
 {
-    struct citext_notes q = {.schema = hidden_schema(c, path, CITEXT_MARK_ID),
-                             .hstore_schema = hidden_schema(c, path, HSTORE_MARK_ID),
+    struct citext_notes q = {.schema = extension_hidden_schema(c, path, CITEXT_MARK_ID),
+                             .hstore_schema = extension_hidden_schema(c, path, HSTORE_MARK_ID),
+                             .trgm_schema = extension_hidden_schema(c, path, TRGM_MARK_ID),
                              .mem = mem};
 
     q.for_dump = for_dump;
-    return q.schema == NULL && q.hstore_schema == NULL ? NULL : ARENA_COPY(mem, &q, 1, 0);
+    if (q.schema == NULL && q.hstore_schema == NULL && q.trgm_schema == NULL)
+        return NULL;
+    return ARENA_COPY(mem, &q, 1, 0);
 }
 
 struct citext_notes *citext_notes_for_dump(const struct bind_options *opts,
@@ -233,10 +226,14 @@ static enum sql_type compared_as(const struct citext_notes *q, const struct expr
 /* Values of citext or hstore compare as these texts do. A literal of hstore is normalized first. */
 static struct expr *folded(struct citext_notes *q, struct expr *e, enum sql_type type)
 {
-    struct expr *call;
+    const struct note *n = note_of(q, e);
+    struct expr *call, literal = {.kind = EXPR_CONST};
 
     if (type == TYPE_HSTORE)
         return cast(q, type_of(q, e) == type ? e : as_type(q, e, type, false), TYPE_TEXT);
+    /* PostgreSQL 15 refuses lower() of a constant in a generated column. */
+    if (n != NULL && citext_folds_ahead(n->bound, q->mem, &literal.konst.value))
+        return cast(q, node(q, literal), TYPE_TEXT);
     call = parsed(q, "pg_catalog.lower(NULL)");
     call->func.args.items[0] = cast(q, e, TYPE_TEXT);
     return call;
@@ -411,7 +408,7 @@ static void qualify_rows(struct citext_notes *q, struct expr *e)
 }
 
 /* Only an operator can have a schema, so the words of the grammar become operators. */
-static void qualify_operator(struct citext_notes *q, struct expr *e)
+static void qualify_operator(struct citext_notes *q, struct expr *e, const char *schema)
 {
     static const char *const likes[2][2] = {{"~~", "!~~"}, {"~~*", "!~~*"}};
 
@@ -421,11 +418,11 @@ static void qualify_operator(struct citext_notes *q, struct expr *e)
         e->subquery.op = e->subquery.negated ? "<>" : "=";
     }
     if (e->kind == EXPR_OP)
-        e->op.schema = q->schema;
+        e->op.schema = schema;
     else if (e->kind == EXPR_ANY_ARRAY)
-        e->any_array.op = spelled(q, q->schema, e->any_array.op);
+        e->any_array.op = spelled(q, schema, e->any_array.op);
     else if (e->kind == EXPR_SUBQUERY)
-        e->subquery.op = spelled(q, q->schema, e->subquery.op);
+        e->subquery.op = spelled(q, schema, e->subquery.op);
     else if (e->kind == EXPR_LIKE)
         *e = *operation(q, e->like.arg, likes[e->like.like == LIKE_ILIKE][e->like.negated],
                         e->like.pattern);
@@ -463,14 +460,17 @@ static bool is_citext_extreme(const struct note *n)
 static void qualify(struct citext_notes *q, const struct note *n)
 {
     struct expr *e = n->e;
+    const bool has_sign =
+        e->kind == EXPR_OP || e->kind == EXPR_ANY_ARRAY || e->kind == EXPR_SUBQUERY;
+    const struct func *op = has_sign ? operator_of(n->bound) : NULL;
 
-    if (e->kind == EXPR_OP && q->hstore_schema != NULL && has_hstore_operator(q, e)) {
-        e->op.schema = q->hstore_schema;
-        q->changed = true;
-    } else if (e->kind == EXPR_ANY_ARRAY && q->for_dump && q->hstore_schema != NULL &&
-               operator_of(n->bound) != NULL && operator_of(n->bound)->args[0] == TYPE_HSTORE) {
-        e->any_array.op = spelled(q, q->hstore_schema, e->any_array.op);
-        q->changed = true;
+    if (q->trgm_schema != NULL && op != NULL && oper_is_trigram(op)) {
+        qualify_operator(q, e, q->trgm_schema);
+    } else if (e->kind == EXPR_OP && q->hstore_schema != NULL && has_hstore_operator(q, e)) {
+        qualify_operator(q, e, q->hstore_schema);
+    } else if (e->kind == EXPR_ANY_ARRAY && q->for_dump && q->hstore_schema != NULL && op != NULL &&
+               op->args[0] == TYPE_HSTORE) {
+        qualify_operator(q, e, q->hstore_schema);
     } else if (compares_rows(e)) {
         if (q->for_dump)
             qualify_rows(q, e);
@@ -479,7 +479,7 @@ static void qualify(struct citext_notes *q, const struct note *n)
     } else if (e->kind == EXPR_BETWEEN) {
         qualify_between(q, e);
     } else if (has_citext_operator(n)) {
-        qualify_operator(q, e);
+        qualify_operator(q, e, q->schema);
     } else if (e->kind == EXPR_LIKE && e->like.like == LIKE_SIMILAR &&
                type_of(q, e->like.arg) == TYPE_CITEXT) {
         qualify_similar(q, e);

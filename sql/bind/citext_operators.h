@@ -2,7 +2,8 @@
  * citext_operators.h - names the schema of the operators of citext in a query that is printed.
  *
  * PostgreSQL silently takes those of text where that schema is not on the search path, as while it
- * loads a dump. It refuses the same forms on hstore, so they are changed too.
+ * loads a dump. It refuses the same forms on hstore, and the operators of pg_trgm, so they are
+ * changed too.
  * Thread: the statement's.
  */
 #ifndef MRD_SQL_BIND_CITEXT_OPERATORS_H

@@ -120,3 +120,14 @@ bool installation_decode(struct rd *r, struct arena *mem, struct object *io)
     return !r->bad && rd_left(r) == 0 && format == EXTENSION_FORMAT && x->of != NULL &&
            io->schema == CATALOG_EXTENSIONS;
 }
+
+const char *extension_hidden_schema(const struct catalog *c, const struct search_path *path,
+                                    uint32_t id)
+{
+    const struct extension *e = extension_by_id(id);
+    const struct object *installed = extension_installed(c, e);
+
+    return installed == NULL || extension_is_visible(c, path, e, NULL)
+               ? NULL
+               : extension_schema_name(c, installed);
+}

@@ -28,6 +28,9 @@ bool extension_is_lent(const struct catalog *c, const struct object *installed);
 /* Is it installed in this schema; or, if that is NULL, in one on the path? */
 bool extension_is_visible(const struct catalog *c, const struct search_path *path,
                           const struct extension *e, const char *schema);
+/* Returns the schema of the extension with this id if that is not on the path; otherwise NULL. */
+const char *extension_hidden_schema(const struct catalog *c, const struct search_path *path,
+                                    uint32_t id);
 /* Does the name of this type or relation, without a schema, mean an extension's type instead? */
 bool extension_hides_type(const struct catalog *c, const struct search_path *path,
                           const struct object *o);

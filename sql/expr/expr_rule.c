@@ -194,14 +194,11 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
 /* An extension's operator may need its schema. Without it, PostgreSQL would not find it. */
 static void put_sign(struct printer *p, enum sql_type left, const char *sign)
 {
-    bool of_hstore = left == TYPE_HSTORE || strcmp(sign, "#=") == 0;
+    const uint32_t extension = extension_of_sign(left, sign);
 
-    if ((left != TYPE_CITEXT && !of_hstore) || !name_is_sign(sign)) {
-        put(p, sign);
-        return;
-    }
-    names_put_function(p->text.buf, of_hstore ? HSTORE_MARK_ID : CITEXT_MARK_ID);
-    buf_printf(p->text.buf, "\"%s\"", sign);
+    if (extension != 0)
+        names_put_function(p->text.buf, extension);
+    buf_printf(p->text.buf, extension != 0 ? "\"%s\"" : "%s", sign);
 }
 
 /* Ends the left operand of a comparison. Without a cast, ROW(...) would be compared field by field,
@@ -344,11 +341,16 @@ static bool print_record(struct printer *p, const struct bx *e)
     const struct func *f = e->func.func;
     struct bx *const *args = e->func.args;
 
-    if (func_makes_row(f) && !args[1]->konst.null) {
+    if (bx_is_whole_row(e)) {
         print_whole_row(p, e);
     } else if (func_makes_row(f)) {
         put(p, "ROW(");
-        print_list(p, args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE);
+        for (size_t i = ROW_FIRST_VALUE; i < e->func.n; i++) {
+            put(p, i > ROW_FIRST_VALUE ? ", " : "");
+            print(p, args[i], true);
+            if (bx_is_whole_row(args[i])) /* a bare t.* would stand for its columns */
+                put_type(p, args[i]->type, -1);
+        }
         put(p, ")");
         if (type_is_composite(e->type) && e->func.worded)
             put_type(p, e->type, -1);
@@ -358,9 +360,7 @@ static bool print_record(struct printer *p, const struct bx *e)
         put_name(p, args[2]->konst.s);
     } else if (f == &func_record_is_null || f == &func_record_is_not_null) {
         print_part(p, "(", args[0]);
-        put(p, " ");
-        put(p, f->name);
-        put(p, ")");
+        buf_printf(p->text.buf, " %s)", f->name);
     } else {
         return false;
     }

@@ -4,7 +4,9 @@
 
 #include "sql/expr/expr_match.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
+#include "sql/types/type_name.h"
 
 const struct func func_named_argument = {.name = "=>", .n_args = 2};
 
@@ -208,4 +210,20 @@ bool bx_is_bare_row(const struct bx *e)
     e = bx_without_record_casts(e);
     return e->kind == BX_FUNC && func_makes_row(e->func.func) && e->func.args[1]->konst.null &&
            !(type_is_composite(e->type) && e->func.worded);
+}
+
+bool bx_is_whole_row(const struct bx *e)
+{
+    return e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null;
+}
+
+uint32_t extension_of_sign(enum sql_type left, const char *sign)
+{
+    if (!name_is_sign(sign))
+        return 0;
+    if (left == TYPE_HSTORE || strcmp(sign, "#=") == 0)
+        return HSTORE_MARK_ID;
+    if (left == TYPE_TEXT && (strcmp(sign, "%") == 0 || strcmp(sign, "<->") == 0))
+        return TRGM_MARK_ID;
+    return left == TYPE_CITEXT ? CITEXT_MARK_ID : 0;
 }

@@ -38,5 +38,9 @@ bool bx_is_cast_to_record(const struct bx *e);
 const struct bx *bx_without_record_casts(const struct bx *e);
 /* Returns whether it is printed as ROW(...) without a cast. */
 bool bx_is_bare_row(const struct bx *e);
+/* Returns whether it is printed as t.*. */
+bool bx_is_whole_row(const struct bx *e);
+/* Returns the id of the extension that has the operator with this left operand, or 0. */
+uint32_t extension_of_sign(enum sql_type left, const char *sign);
 
 #endif
