@@ -3,7 +3,9 @@
 
 #include "sql/bind/bind_int.h"
 #include "sql/bind/split_literal.h"
+#include "sql/func/func_record.h"
 #include "sql/reject.h"
+#include "sql/types/text_rules.h"
 
 bool compares_rows(const struct expr *e)
 {
@@ -180,11 +182,17 @@ static enum status bind_row_test(struct binder *b, struct block *k, const struct
     items[0] = bx_const(b, datum_bool(true), e->pos); /* ROW() is both */
     for (size_t i = 0; i < l->n; i++) {
         struct expr one = *e;
+        struct bx *x;
 
         one.test.arg = l->items[i];
         if (one.test.arg->kind == EXPR_ROW)
             return bind_unsupported(err, one.test.arg->pos, "a row within a row");
         TRY(bind_expr(b, k, &one, &items[i], err));
+        x = items[i];
+        /* The test does not look into a field that is a row, so that gets a row around it. */
+        if (text_rules_are_dissected() && one.test.arg->kind != EXPR_STAR && x->kind == BX_FUNC &&
+            x->func.func == (e->test.negated ? &func_record_is_not_null : &func_record_is_null))
+            TRY(bx_row(b, x->func.args, NULL, 1, e->pos, &x->func.args[0], err));
     }
     *out = bx_list(b, BX_AND, items, l->n == 0 ? 1 : l->n, e->pos);
 out:

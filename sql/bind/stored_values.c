@@ -47,7 +47,8 @@ bool type_follows_text_rules(const struct catalog *c, enum sql_type type)
 /* The body of a user's function is not looked at. */
 static bool func_follows_text_rules(const struct func *f)
 {
-    /* The beginnings of names. Those with a tilde are ILIKE and the regular expressions. */
+    /* The beginnings of names. Those with a tilde are ILIKE and the regular expressions, and
+     * "IS N" is IS [NOT] NULL on a row. */
     static const char *const names[] = {"lower",
                                         "upper",
                                         "initcap",
@@ -71,6 +72,7 @@ static bool func_follows_text_rules(const struct func *f)
                                         "jsonb_path_",
                                         "@?",
                                         "@@",
+                                        "IS N",
                                         "show_trgm",
                                         "word_similarity",
                                         "strict_word_similarity"};
