@@ -228,13 +228,25 @@ static bool is_partitions_row(struct binder *b, const struct bx *row, uint32_t t
     const struct shape *shape = shape_of(b, row);
     const struct table *t = catalog_table_by_id(c, shape->partition);
 
-    /* A record variable forgets the type of its value, so only the fields tell. PostgreSQL refuses
-     * to cast one that holds an anonymous record. */
+    /* A record variable forgets the types of its value and of the rows in it, so only the fields
+     * tell. PostgreSQL refuses to cast one that holds an anonymous record. */
+    while (row->kind == BX_FUNC && row->func.func == &func_field)
+        row = row->func.args[0];
     if (shape->partition == 0)
         return row->kind == BX_PARAM && fits_partition(c, table, shape);
     while (t != NULL && t->id != table)
         t = partition_parent(c, t);
     return t != NULL;
+}
+
+/* Without a shape, only the names in the value tell. PostgreSQL refuses to cast other records. */
+static bool may_be_partitions_row(struct binder *b, const struct bx *row, enum sql_type to)
+{
+    const struct table *t = type_is_composite(to) && shape_of(b, row) == NULL
+                                ? catalog_table_by_id(b->opts->catalog, type_user_id(to))
+                                : NULL;
+
+    return t != NULL && t->partitioning != NULL;
 }
 
 /* A partition may have its table's columns in another order. Returns the fields of its row in the
@@ -283,7 +295,8 @@ enum status coerce_row(struct binder *b, struct bx *e, enum sql_type to, enum ca
     /* Not folded: a function that takes any record finds the type of its argument below the cast. */
     cast->typmod = number;
     cast->cast.arg = e;
-    cast->cast.cast = cast_find(e->type, to, context);
+    cast->cast.cast =
+        may_be_partitions_row(b, e, to) ? &composite_cast_by_name : cast_find(e->type, to, context);
     cast->cast.context = context;
     *out = cast;
     if (context != CAST_IMPLICIT) /* built-in functions have no use for declarations */

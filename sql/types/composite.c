@@ -210,3 +210,27 @@ enum status cast_to_composite(CAST_ARGS)
 out:
     return st;
 }
+
+static enum status cast_by_name(CAST_ARGS)
+{
+    struct record_field *wanted, *ordered;
+    size_t n, n_given;
+    const struct record_field *given = record_fields(in, mem, &n_given);
+    struct record_place place;
+    struct datum row;
+    enum status st = ST_OK;
+
+    TRY(composite_fields(out->type, env, mem, &wanted, &n, err));
+    ordered = arena_alloc(mem, (n + 1) * sizeof *ordered);
+    for (size_t i = 0; i < n; i++) {
+        if (n != n_given || !record_find_field(in, wanted[i].name, &place))
+            return cast_to_composite(env, in, mem, out, err);
+        ordered[i] = given[place.number];
+    }
+    TRY(record_make(ordered, n, env, mem, &row, err));
+    TRY(cast_to_composite(env, &row, mem, out, err));
+out:
+    return st;
+}
+
+const struct cast composite_cast_by_name = {TYPE_RECORD, TYPE_RECORD, .call = cast_by_name};

@@ -8,6 +8,7 @@
 #ifndef MRD_SQL_TYPES_COMPOSITE_H
 #define MRD_SQL_TYPES_COMPOSITE_H
 
+#include "sql/types/cast.h"
 #include "sql/types/record.h"
 #include "sql/types/type_ops.h"
 
@@ -24,6 +25,9 @@ enum status composite_input(const struct type_input *in, struct datum *out,
                             struct err *err) MRD_CHECKED;
 enum status composite_receive(struct bytes wire, const struct func_env *env, struct arena *mem,
                               struct datum *out, struct err *err) MRD_CHECKED;
+
+/* Casts a record that has just the type's field names, in any order, by name; others by position. */
+extern const struct cast composite_cast_by_name;
 
 /* Raises 42846. `to` may be TYPE_RECORD. */
 enum status composite_cannot_cast(enum sql_type to, const char *why, struct err *err);

@@ -7,7 +7,13 @@ CREATE FUNCTION balance_of(l ledger) RETURNS int LANGUAGE sql AS 'SELECT l.balan
 CREATE FUNCTION note_ledger() RETURNS trigger LANGUAGE plpgsql AS $$
 DECLARE
     copy record := new;
+    outside record;
 BEGIN
+    SELECT new AS n INTO outside;
+    INSERT INTO ledger_seen
+    VALUES ('field', outside.n::ledger), ('element', (ARRAY[new])[1]::ledger),
+        ('greatest', greatest(new)::ledger), ('nullif', nullif(new, NULL)::ledger),
+        ('unnest', (SELECT n::ledger FROM (SELECT unnest(ARRAY[new]) AS n) q));
     INSERT INTO ledger_seen VALUES ('coalesce', coalesce(new, old)::ledger),
         ('column', (SELECT n::ledger FROM (SELECT new AS n) q)), ('copy', copy::ledger),
         ('case', (CASE WHEN tg_op = 'DELETE' THEN old WHEN true THEN new END)::ledger),
