@@ -466,10 +466,9 @@ static void qualify(struct citext_notes *q, const struct note *n)
 
     if (q->trgm_schema != NULL && op != NULL && oper_is_trigram(op)) {
         qualify_operator(q, e, q->trgm_schema);
-    } else if (e->kind == EXPR_OP && q->hstore_schema != NULL && has_hstore_operator(q, e)) {
-        qualify_operator(q, e, q->hstore_schema);
-    } else if (e->kind == EXPR_ANY_ARRAY && q->for_dump && q->hstore_schema != NULL && op != NULL &&
-               op->args[0] == TYPE_HSTORE) {
+    } else if (q->hstore_schema != NULL && ((e->kind == EXPR_OP && has_hstore_operator(q, e)) ||
+                                            (e->kind == EXPR_ANY_ARRAY && q->for_dump &&
+                                             op != NULL && op->args[0] == TYPE_HSTORE))) {
         qualify_operator(q, e, q->hstore_schema);
     } else if (compares_rows(e)) {
         if (q->for_dump)
