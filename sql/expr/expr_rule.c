@@ -25,7 +25,7 @@ struct printer {
     struct arena *mem;
     int depth; /* of CASE */
     bool in_nested_between;
-    bool in_comparison; /* the parent of the node compares it */
+    enum sql_type untyped; /* bx_untyped_operand() of the node's parent */
 };
 
 static void print(struct printer *p, const struct bx *e, bool implicit);
@@ -92,8 +92,7 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
     struct bytes text;
     bool named;
 
-    /* An array of a row type takes a literal as record[], but has no operator for that type. */
-    bare |= p->in_comparison && e->type == type_array_of(TYPE_RECORD);
+    bare |= e->type == p->untyped;
     if (e->konst.null) {
         put(p, "NULL");
         if (e->type == TYPE_RECORD && e->typmod >= 0) /* a shape does not say whose it is */
@@ -763,19 +762,17 @@ static void print_node(struct printer *p, const struct bx *e, bool implicit)
 static void print(struct printer *p, const struct bx *e, bool implicit)
 {
     bool bare = !p->text.pretty || bx_shape(e) == SHAPE_CLOSED || bx_shape(e) == SHAPE_CAST;
-    const bool in_comparison = p->in_comparison;
+    const enum sql_type untyped = p->untyped;
 
     if (p->text.failed != NULL && p->text.buf->len > RULE_TEXT_MAX) {
         *p->text.failed = true;
         return;
     }
     if (e->kind != BX_CONST)
-        p->in_comparison = e->kind == BX_FUNC ? e->func.func->cmp != CMP_NONE
-                                              : e->kind == BX_DISTINCT || e->kind == BX_NULLIF ||
-                                                    e->kind == BX_CASE;
+        p->untyped = bx_untyped_operand(e);
     put(p, !e->decl.is_written ? "" : bare ? "(" : "((");
     print_node(p, e, implicit);
-    p->in_comparison = in_comparison;
+    p->untyped = untyped;
     if (!e->decl.is_written)
         return;
     put(p, bare ? " COLLATE " : ") COLLATE ");

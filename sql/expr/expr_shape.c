@@ -212,6 +212,30 @@ bool bx_is_bare_row(const struct bx *e)
            !(type_is_composite(e->type) && e->func.worded);
 }
 
+static bool find_domain_array(void *arg, struct bx **child)
+{
+    const struct bx *e = *child;
+
+    if (e->decl.domain != 0 && e->decl.domain_items)
+        *(enum sql_type *)arg = e->type;
+    return true;
+}
+
+/* An array of a row type takes a literal as record[], and one of a domain as an array of the base
+ * type. PostgreSQL has no operators for those pairs. */
+enum sql_type bx_untyped_operand(const struct bx *e)
+{
+    const struct func *f = e->kind == BX_FUNC ? e->func.func : NULL;
+    const bool equates = e->kind == BX_DISTINCT || e->kind == BX_NULLIF;
+    enum sql_type type = equates || e->kind == BX_CASE || (f != NULL && f->cmp != CMP_NONE)
+                             ? type_array_of(TYPE_RECORD)
+                             : TYPE_UNKNOWN;
+
+    if (equates || (f != NULL && f->id == 0 && e->type == TYPE_BOOL && name_is_sign(f->name)))
+        (void)bx_each(e, find_domain_array, &type); /* it never stops */
+    return type;
+}
+
 bool bx_is_whole_row(const struct bx *e)
 {
     return e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null;

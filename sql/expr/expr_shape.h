@@ -38,6 +38,8 @@ bool bx_is_cast_to_record(const struct bx *e);
 const struct bx *bx_without_record_casts(const struct bx *e);
 /* Returns whether it is printed as ROW(...) without a cast. */
 bool bx_is_bare_row(const struct bx *e);
+/* Returns the type of those constant operands that are printed without it, or TYPE_UNKNOWN. */
+enum sql_type bx_untyped_operand(const struct bx *e);
 /* Returns whether it is printed as t.*. */
 bool bx_is_whole_row(const struct bx *e);
 /* Returns the id of the extension that has the operator with this left operand, or 0. */
