@@ -27,7 +27,7 @@ struct routine {
     bool named;          /* a call has found it by its name, not by its id */
     uint32_t caller;     /* the role that it was bound for; or 0 */
     struct author author;
-    unsigned styles; /* in which a literal of its body, or of one that it calls, reads otherwise */
+    unsigned styles;     /* the settings that its body may read: see stored_settings.h */
     bool args_as_author; /* a call takes a default, which is the author's code too */
     struct routine *next;
 

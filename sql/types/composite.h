@@ -26,7 +26,7 @@ enum status composite_input(const struct type_input *in, struct datum *out,
 enum status composite_receive(struct bytes wire, const struct func_env *env, struct arena *mem,
                               struct datum *out, struct err *err) MRD_CHECKED;
 
-/* Casts a record that has just the type's field names, in any order, by name; others by position. */
+/* Casts a record by name if it has just the names of the type's fields, and else by position. */
 extern const struct cast composite_cast_by_name;
 
 /* Raises 42846. `to` may be TYPE_RECORD. */
