@@ -25,7 +25,7 @@ struct printer {
     struct arena *mem;
     int depth; /* of CASE */
     bool in_nested_between;
-    bool in_comparison; /* the parent of the node compares it */
+    enum sql_type untyped; /* bx_untyped_operand() of the node's parent */
 };
 
 static void print(struct printer *p, const struct bx *e, bool implicit);
@@ -92,8 +92,7 @@ static void print_const(struct printer *p, const struct bx *e, bool bare)
     struct bytes text;
     bool named;
 
-    /* An array of a row type takes a literal as record[], but has no operator for that type. */
-    bare |= p->in_comparison && e->type == type_array_of(TYPE_RECORD);
+    bare |= e->type == p->untyped;
     if (e->konst.null) {
         put(p, "NULL");
         if (e->type == TYPE_RECORD && e->typmod >= 0) /* a shape does not say whose it is */
@@ -194,14 +193,11 @@ static void print_typmod(struct printer *p, const struct bx *e, bool implicit)
 /* An extension's operator may need its schema. Without it, PostgreSQL would not find it. */
 static void put_sign(struct printer *p, enum sql_type left, const char *sign)
 {
-    bool of_hstore = left == TYPE_HSTORE || strcmp(sign, "#=") == 0;
+    const uint32_t extension = extension_of_sign(left, sign);
 
-    if ((left != TYPE_CITEXT && !of_hstore) || !name_is_sign(sign)) {
-        put(p, sign);
-        return;
-    }
-    names_put_function(p->text.buf, of_hstore ? HSTORE_MARK_ID : CITEXT_MARK_ID);
-    buf_printf(p->text.buf, "\"%s\"", sign);
+    if (extension != 0)
+        names_put_function(p->text.buf, extension);
+    buf_printf(p->text.buf, extension != 0 ? "\"%s\"" : "%s", sign);
 }
 
 /* Ends the left operand of a comparison. Without a cast, ROW(...) would be compared field by field,
@@ -344,11 +340,16 @@ static bool print_record(struct printer *p, const struct bx *e)
     const struct func *f = e->func.func;
     struct bx *const *args = e->func.args;
 
-    if (func_makes_row(f) && !args[1]->konst.null) {
+    if (bx_is_whole_row(e)) {
         print_whole_row(p, e);
     } else if (func_makes_row(f)) {
         put(p, "ROW(");
-        print_list(p, args + ROW_FIRST_VALUE, e->func.n - ROW_FIRST_VALUE);
+        for (size_t i = ROW_FIRST_VALUE; i < e->func.n; i++) {
+            put(p, i > ROW_FIRST_VALUE ? ", " : "");
+            print(p, args[i], true);
+            if (bx_is_whole_row(args[i])) /* a bare t.* would stand for its columns */
+                put_type(p, args[i]->type, -1);
+        }
         put(p, ")");
         if (type_is_composite(e->type) && e->func.worded)
             put_type(p, e->type, -1);
@@ -358,9 +359,7 @@ static bool print_record(struct printer *p, const struct bx *e)
         put_name(p, args[2]->konst.s);
     } else if (f == &func_record_is_null || f == &func_record_is_not_null) {
         print_part(p, "(", args[0]);
-        put(p, " ");
-        put(p, f->name);
-        put(p, ")");
+        buf_printf(p->text.buf, " %s)", f->name);
     } else {
         return false;
     }
@@ -763,19 +762,17 @@ static void print_node(struct printer *p, const struct bx *e, bool implicit)
 static void print(struct printer *p, const struct bx *e, bool implicit)
 {
     bool bare = !p->text.pretty || bx_shape(e) == SHAPE_CLOSED || bx_shape(e) == SHAPE_CAST;
-    const bool in_comparison = p->in_comparison;
+    const enum sql_type untyped = p->untyped;
 
     if (p->text.failed != NULL && p->text.buf->len > RULE_TEXT_MAX) {
         *p->text.failed = true;
         return;
     }
     if (e->kind != BX_CONST)
-        p->in_comparison = e->kind == BX_FUNC ? e->func.func->cmp != CMP_NONE
-                                              : e->kind == BX_DISTINCT || e->kind == BX_NULLIF ||
-                                                    e->kind == BX_CASE;
+        p->untyped = bx_untyped_operand(e);
     put(p, !e->decl.is_written ? "" : bare ? "(" : "((");
     print_node(p, e, implicit);
-    p->in_comparison = in_comparison;
+    p->untyped = untyped;
     if (!e->decl.is_written)
         return;
     put(p, bare ? " COLLATE " : ") COLLATE ");

@@ -4,7 +4,9 @@
 
 #include "sql/expr/expr_match.h"
 #include "sql/func/func_array.h"
+#include "sql/func/func_extension.h"
 #include "sql/func/func_record.h"
+#include "sql/types/type_name.h"
 
 const struct func func_named_argument = {.name = "=>", .n_args = 2};
 
@@ -208,4 +210,44 @@ bool bx_is_bare_row(const struct bx *e)
     e = bx_without_record_casts(e);
     return e->kind == BX_FUNC && func_makes_row(e->func.func) && e->func.args[1]->konst.null &&
            !(type_is_composite(e->type) && e->func.worded);
+}
+
+static bool find_domain_array(void *arg, struct bx **child)
+{
+    const struct bx *e = *child;
+
+    if (e->decl.domain != 0 && e->decl.domain_items)
+        *(enum sql_type *)arg = e->type;
+    return true;
+}
+
+/* An array of a row type takes a literal as record[], and one of a domain as an array of the base
+ * type. PostgreSQL has no operators for those pairs. */
+enum sql_type bx_untyped_operand(const struct bx *e)
+{
+    const struct func *f = e->kind == BX_FUNC ? e->func.func : NULL;
+    const bool equates = e->kind == BX_DISTINCT || e->kind == BX_NULLIF;
+    enum sql_type type = equates || e->kind == BX_CASE || (f != NULL && f->cmp != CMP_NONE)
+                             ? type_array_of(TYPE_RECORD)
+                             : TYPE_UNKNOWN;
+
+    if (equates || (f != NULL && f->id == 0 && e->type == TYPE_BOOL && name_is_sign(f->name)))
+        (void)bx_each(e, find_domain_array, &type); /* it never stops */
+    return type;
+}
+
+bool bx_is_whole_row(const struct bx *e)
+{
+    return e->kind == BX_FUNC && func_makes_row(e->func.func) && !e->func.args[1]->konst.null;
+}
+
+uint32_t extension_of_sign(enum sql_type left, const char *sign)
+{
+    if (!name_is_sign(sign))
+        return 0;
+    if (left == TYPE_HSTORE || strcmp(sign, "#=") == 0)
+        return HSTORE_MARK_ID;
+    if (left == TYPE_TEXT && (strcmp(sign, "%") == 0 || strcmp(sign, "<->") == 0))
+        return TRGM_MARK_ID;
+    return left == TYPE_CITEXT ? CITEXT_MARK_ID : 0;
 }
