@@ -184,6 +184,13 @@ static enum status check_meaning(struct binder *b, const struct expr *e,
                          "schema and in public. Add schemas to the names in its body.");
 }
 
+static bool creates_staged_table(const struct catalog *c, const struct block *k)
+{
+    const struct table *t = k->query->n_rtes > 0 ? k->query->rtes[0]->table : NULL;
+
+    return t != NULL && schema_is_staged(c, t->schema) && catalog_table_by_id(c, t->id) == NULL;
+}
+
 /* In a dump or a restore, a body may name what comes later, or what was renamed since the column
  * was made. A restore copies generated values, and routes no rows by their partition keys. */
 static bool may_lack_names(const struct binder *b, const struct block *k, const struct routine *r)
@@ -191,6 +198,7 @@ static bool may_lack_names(const struct binder *b, const struct block *k, const 
     return r->failure != NULL &&
            strcmp(r->failure->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0 &&
            (schema_is_staged(b->opts->catalog, r->object->schema) ||
+            creates_staged_table(b->opts->catalog, k) ||
             (k->clause == CLAUSE_GENERATED && !routine_bodies_are_checked(b->opts->env)));
 }
 

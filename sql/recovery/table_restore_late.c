@@ -9,6 +9,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/body_users.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/digest.h"
@@ -18,11 +19,14 @@
 #include "sql/session/guest_session.h"
 
 /* A drop of the restored objects takes the index along if it uses one, or names such an index. */
-static bool is_dependent_index(const struct restore_spec *r, const struct catalog *then,
+static bool is_dependent_index(const struct restore_run *run, const struct catalog *then,
                                const struct object *table, const struct index *ix)
 {
-    const struct refs some =
-        refs_of_part(refs_of(then, table), PART_INDEX, (size_t)(ix - table->table->indexes));
+    const struct restore_spec *r = &run->request;
+    const size_t at = (size_t)(ix - table->table->indexes);
+    const struct refs some = refs_of_part(refs_of(then, table), PART_INDEX, at);
+    struct uses in_bodies = {.lists = true};
+    bool is_dependent = false;
 
     if (!r->dependents || restore_creates(r, then, table))
         return false;
@@ -32,7 +36,14 @@ static bool is_dependent_index(const struct restore_spec *r, const struct catalo
         if (needed != NULL && (k->form == REF_INDEX_NAME || restore_creates(r, then, needed)))
             return true;
     }
-    return false;
+    /* Quoted bodies bind only with the names of the source. */
+    body_needs_of_part(run->then, catalog_table_by_id(run->then, table->id), PART_INDEX, at,
+                       &in_bodies);
+    for (size_t i = 0; i < in_bodies.n; i++)
+        is_dependent |= restore_creates(
+            r, run->then, catalog_object_by_id(run->then, (uint32_t)in_bodies.rows[i]));
+    uses_fini(&in_bodies);
+    return is_dependent;
 }
 
 static size_t named_position(const struct restore_run *run, const struct object *o)
@@ -50,7 +61,7 @@ static bool names_late_index(struct restore_run *run, const struct catalog *then
 
         if (ix != NULL &&
             ((run->late_indexes[named_position(run, t)] >> (ix - t->table->indexes) & 1) != 0 ||
-             (is_dependent_index(&run->request, then, t, ix) &&
+             (is_dependent_index(run, then, t, ix) &&
               (today == NULL || ref_index(today, o, k) == NULL))))
             return true;
     }
@@ -141,7 +152,7 @@ void restore_choose_late(struct restore_run *run, const struct catalog *today)
             const struct index *ix = ref_index(named, part, &some.items[i]);
             const struct object *t = ix != NULL ? ref_target(named, part, &some.items[i]) : NULL;
 
-            if (ix != NULL && is_dependent_index(&run->request, named, t, ix) &&
+            if (ix != NULL && is_dependent_index(run, named, t, ix) &&
                 ref_index(today, d->object, &some.items[i]) == NULL)
                 run->omitted_indexes[t - named->objects] |= UINT64_C(1) << (ix - t->table->indexes);
         }

@@ -477,31 +477,6 @@ out:
     return st;
 }
 
-/* Each object follows those that it needs. In a cycle, one is tried all the same. */
-static enum status add_late_objects(const struct published *p, struct err *err)
-{
-    const struct catalog *then = p->then;
-    bool *waits = ARENA_COPY(&p->run->mem, p->is_late, then->n_objects, 1);
-    enum status st = ST_OK;
-
-    for (bool is_stuck = false, any_waits = true; any_waits;) {
-        bool has_added = any_waits = false;
-
-        for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-            any_waits |= waits[o - then->objects];
-            if (!waits[o - then->objects] ||
-                (!is_stuck && restore_needs_late(then, o, refs_of(then, o), waits)))
-                continue;
-            TRY(add_late_object(p, o, err));
-            waits[o - then->objects] = is_stuck = false;
-            has_added = true;
-        }
-        is_stuck = !has_added;
-    }
-out:
-    return st;
-}
-
 /* Adds a part of a restored object, unless the staging area had it. */
 static enum status add_own_part(const struct published *p, struct dependent d, struct err *err)
 {
@@ -518,6 +493,56 @@ static enum status add_own_part(const struct published *p, struct dependent d, s
         st = restore_close_missing_policy(run, p->then, d, err);
 out:
     catalog_unref(now);
+    return st;
+}
+
+/* Other late objects may name the indexes of a late materialized view, so those follow it at once.
+ * One that needs an object which still waits has its turn later. */
+static enum status add_indexes_of(const struct published *p, const struct object *o,
+                                  struct dependents *io_own, const bool *waits, struct err *err)
+{
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < io_own->n; i++) {
+        const struct dependent d = io_own->items[i];
+
+        if (d.object == o && d.kind == DEPENDENT_INDEX &&
+            !restore_needs_late(p->then, o, refs_of_part(refs_of(p->then, o), PART_INDEX, d.at),
+                                waits))
+            TRY(add_own_part(p, d, err));
+        else
+            io_own->items[n++] = d;
+    }
+    io_own->n = n;
+out:
+    return st;
+}
+
+/* Each object follows those that it needs. In a cycle, one is tried all the same. */
+static enum status add_late_objects(const struct published *p, struct dependents *io_own,
+                                    struct err *err)
+{
+    const struct catalog *then = p->then;
+    bool *waits = ARENA_COPY(&p->run->mem, p->is_late, then->n_objects, 1);
+    enum status st = ST_OK;
+
+    for (bool is_stuck = false, any_waits = true; any_waits;) {
+        bool has_added = any_waits = false;
+
+        for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+            any_waits |= waits[o - then->objects];
+            if (!waits[o - then->objects] ||
+                (!is_stuck && restore_needs_late(then, o, refs_of(then, o), waits)))
+                continue;
+            TRY(add_late_object(p, o, err));
+            TRY(add_indexes_of(p, o, io_own, waits, err));
+            waits[o - then->objects] = is_stuck = false;
+            has_added = true;
+        }
+        is_stuck = !has_added;
+    }
+out:
     return st;
 }
 
@@ -539,7 +564,7 @@ static enum status add_remainder(struct published *p, struct err *err)
     own = restore_late_parts(run, p->then, p->is_late);
     for (int turn = 0; turn < TURNS; turn++) {
         if (turn == ROUNDS)
-            TRY(add_late_objects(p, err));
+            TRY(add_late_objects(p, &own, err));
         for (size_t i = 0; i < own.n; i++) {
             if (turn_of(p, &own.items[i]) == turn)
                 TRY(add_own_part(p, own.items[i], err));

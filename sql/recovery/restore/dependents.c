@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/catalog/compatible.h"
-#include "sql/catalog/function.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -14,6 +13,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
+#include "sql/recovery/restore/body_users.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/pedigree.h"
 #include "sql/recovery/restore/successors.h"
@@ -25,45 +25,8 @@ struct search {
     struct {
         ARRAY_OF(struct dependent)
     } found;
+    const struct ref_link *const *body_users; /* of `then`; only while dependents are found */
 };
-
-/* Types are compared by their qualified names, since their ids may have changed. */
-const struct object *restore_namesake(const struct catalog *then, const struct object *o,
-                                      const struct catalog *now, struct arena *mem)
-{
-    static const struct search_path none;
-    uint32_t schema = catalog_schema(now, catalog_schema_name(then, o->schema));
-    const struct object *found, *const *overloads;
-    size_t n;
-
-    if (schema == 0)
-        return NULL;
-    if (o->function == NULL) {
-        found = catalog_object(now, schema, o->name);
-        return found != NULL && found->kind == o->kind ? found : NULL;
-    }
-    overloads = catalog_functions(now, schema, o->name, &n);
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(function_types_text(now, &none, overloads[i]->function, ",", mem),
-                   function_types_text(then, &none, o->function, ",", mem)) == 0)
-            return overloads[i];
-    }
-    return NULL;
-}
-
-const struct object *restore_continuation(const struct catalog *then, const struct object *o,
-                                          const struct catalog *now, struct arena *mem)
-{
-    const struct object *is = catalog_object_by_id(now, o->id);
-
-    if (is != NULL || o->table == NULL)
-        return is;
-    is = restore_namesake(then, o, now, mem);
-    return is != NULL && pedigree_meets(pedigree_of(then, o->id), pedigree_of(now, is->id)) ? is
-                                                                                            : NULL;
-}
-
-/* Finding */
 
 static bool may_create(const struct search *s, const struct object *o)
 {
@@ -309,7 +272,9 @@ static void add_lost(struct search *s, const struct ref_link *l, const char *why
     else if (d.is_index || (o->table != NULL && o->table->query == NULL && is_in_part(l->ref)))
         d.shown = arena_printf(s->mem, "%s %s of %s", nouns[l->ref->part], ddl_part_name(o, l->ref),
                                d.shown);
-    else if (object_query(o) != NULL || o->function != NULL)
+    else if (object_query(o) != NULL || o->function != NULL ||
+             (o->sequence != NULL &&
+              dependent_counterpart(s->r, s->then, s->now, o, s->mem) == NULL))
         d.is_whole = true;
     else
         return;
@@ -324,12 +289,12 @@ static void add_users_of_column(struct search *s, const struct table *t, const s
 
     for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
         const struct column *generated =
-            l->from->id == t->id && l->ref->part == PART_GENERATED ? &t->columns[l->ref->at] : c;
+            l->from->id == t->id && l->ref->part == PART_GENERATED ? &t->columns[l->ref->at] : NULL;
 
-        if (l->ref->column != c->id || restore_spec_has(s->r, l->from->id))
+        if (l->ref->column != c->id || generated == c || restore_spec_has(s->r, l->from->id))
             continue;
         add_lost(s, l, why);
-        if (generated != c)
+        if (generated != NULL)
             add_users_of_column(s, t, generated);
     }
 }
@@ -578,7 +543,12 @@ static void add_attachment(struct search *s, const struct object *partition)
 
 static void add_referrers(struct search *s, uint32_t id)
 {
+    const struct object *o = catalog_object_by_id(s->then, id);
+
     for (const struct ref_link *l = refs_to(s->then, id); l != NULL; l = l->next)
+        add_referrer(s, l);
+    for (const struct ref_link *l = o != NULL ? s->body_users[o - s->then->objects] : NULL;
+         l != NULL; l = l->next)
         add_referrer(s, l);
 }
 
@@ -705,7 +675,7 @@ static void add_memberships(struct search *s, const struct object *member)
 struct dependents restore_find_dependents(const struct restore_spec *r, const struct catalog *then,
                                           const struct catalog *now, struct arena *mem)
 {
-    struct search s = {r, then, now, mem, {0}};
+    struct search s = {r, then, now, mem, {0}, body_users(then, mem)};
     struct object *schemas = arena_alloc(mem, (r->n_schemas + 1) * sizeof *schemas);
     struct dependents all;
 
@@ -726,6 +696,8 @@ struct dependents restore_find_dependents(const struct restore_spec *r, const st
         if (o->table != NULL)
             add_memberships(&s, o);
     }
+    for (size_t i = 0; i < r->n_schemas; i++) /* a regnamespace literal names the schema itself */
+        add_referrers(&s, r->schemas[i]);
     for (size_t i = 0; i < r->n_tables; i++) { /* after all attachments */
         const struct table *t = catalog_table_by_id(then, r->tables[i].source);
 
@@ -773,7 +745,7 @@ static bool has_replaced_schema(const struct catalog *before, const struct catal
 bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
                      const struct catalog *then, const struct catalog *now, struct arena *mem)
 {
-    const struct search s = {r, then, now, mem, {0}};
+    const struct search s = {r, then, now, mem, {0}, NULL};
     struct dependent later = *d;
 
     if (d->now == NULL)
@@ -789,5 +761,5 @@ const struct object *dependent_counterpart(const struct restore_spec *r, const s
                                            const struct catalog *now, const struct object *was,
                                            struct arena *mem)
 {
-    return dependent_in(&(struct search){r, then, now, mem, {0}}, was).now;
+    return dependent_in(&(struct search){r, then, now, mem, {0}, NULL}, was).now;
 }
