@@ -438,9 +438,12 @@ enum status restore_replace(struct restore_run *run, struct err *err)
         method.deletes = true;
         st = restore_in_transaction(run, replace_all, &method, err);
     }
+    /* A domain's error names no table. A copy of the table alone would have today's domain too. */
     if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)
-        (void)err_hint(err, "Restored rows must satisfy today's constraints, also those that are "
-                            "NOT VALID. Drop the constraint first, or restore the table AS another "
-                            "name.");
+        (void)err_hint(err,
+                       "Restored rows must satisfy today's constraints, also those that are "
+                       "NOT VALID. Drop the constraint first, or restore the %s AS another "
+                       "name.",
+                       err->table[0] == '\0' ? "schema or database" : "table");
     return st;
 }

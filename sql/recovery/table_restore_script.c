@@ -394,7 +394,8 @@ static bool close_failed_policy(const struct staged *g, const struct dump_statem
     const char *cause = g->run->request.kind == RESTORE_TABLES ? "42" : SQLSTATE_UNDEFINED_TABLE;
 
     if (failed->policy == NULL ||
-        (strncmp(why->sqlstate, cause, strlen(cause)) != 0 && !cannot_compare_rows(why)))
+        (strncmp(why->sqlstate, cause, strlen(cause)) != 0 && !cannot_compare_rows(why) &&
+         !(is_copy(g->run) && script_does_not_bind(why))))
         return false;
     close_policy(
         g->run, &g->script.items[failed - g->script.items],

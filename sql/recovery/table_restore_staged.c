@@ -122,7 +122,8 @@ static void advise(const struct restore_run *run, const struct dump_statement *f
     else if (err->hint[0] == '\0' && failed != NULL && failed->of != NULL &&
              failed->of->table != NULL)
         (void)err_hint(err, "Change what the definition uses back to how it was, or %s.",
-                       r->kind == RESTORE_DATABASE || !restore_keeps_names(run)
+                       failed->index != NULL ? "leave the index out WITH (skip = ...)"
+                       : r->kind == RESTORE_DATABASE || !restore_keeps_names(run)
                            ? "restore the rest of its schema WITH (skip = ...)"
                            : "restore a copy AS another name, which can do without a check, "
                              "default or trigger");

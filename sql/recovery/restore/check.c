@@ -222,6 +222,20 @@ static const char *missing_state(const struct object *o)
                                                        : SQLSTATE_UNDEFINED_TABLE;
 }
 
+/* A copy does without a default, check, trigger or policy that lacks something. */
+static bool is_dispensable(const struct subject *s, const struct object *needed)
+{
+    const struct catalog *then = s->c->then->catalog;
+    const struct refs all = refs_of(then, s->object);
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        if (r->part != PART_DEFAULT && r->part != PART_CONSTRAINT &&
+            ref_target(then, s->object, r) == needed)
+            return false;
+    }
+    return s->c->request->inert && s->object->table != NULL;
+}
+
 static void require_object(void *arg, const struct object *needed)
 {
     struct subject *s = arg;
@@ -241,6 +255,8 @@ static void require_object(void *arg, const struct object *needed)
         return;
     }
     if (object_is_matview(s->object)) /* it is left out, as a view is */
+        return;
+    if (is_dispensable(s, needed))
         return;
     s->st = err_set(s->err, ST_REJECT, missing_state(needed), "%s %s does not exist",
                     object_kind_name(needed->kind), check_shown(c, needed));

@@ -395,6 +395,14 @@ static enum status check_rows(struct restore_loader *l, struct txn *t, struct da
         TRY(ask_row(&ask, rows[i], err));
     TRY(ask_end(&ask, err));
 out:
+    if (st == ST_REJECT && (strcmp(err->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ||
+                            strcmp(err->sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0)) {
+        (void)err_detail(err, "A row of table %s.%s breaks a rule that the domain has got since.",
+                         l->o->from->schema_name, l->o->from->name);
+        (void)err_hint(err,
+                       "Drop that rule meanwhile, or restore the database AS another name. A copy "
+                       "of a schema also has its domains as they were.");
+    }
     ask_fini(&ask);
     return st;
 }
