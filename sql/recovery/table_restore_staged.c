@@ -115,12 +115,17 @@ static void advise(const struct restore_run *run, const struct dump_statement *f
                    struct err *err)
 {
     const struct restore_spec *r = &run->request;
+    const bool is_table = failed != NULL && failed->of != NULL && failed->of->table != NULL;
 
     if (run->warnings.len > 0) /* the likely cause */
         (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
                        (const char *)run->warnings.ptr);
-    else if (err->hint[0] == '\0' && failed != NULL && failed->of != NULL &&
-             failed->of->table != NULL)
+    else if (is_table && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 &&
+             restore_needs_late(run->named, failed->of, refs_of(run->named, failed->of),
+                                run->is_late))
+        (void)err_hint(err, "A column's type names an index that is built after the rows. Restore "
+                            "the database AS another name, or the rest WITH (skip = ...).");
+    else if (err->hint[0] == '\0' && is_table)
         (void)err_hint(err, "Change what the definition uses back to how it was, or %s.",
                        failed->index != NULL ? "leave the index out WITH (skip = ...)"
                        : r->kind == RESTORE_DATABASE || !restore_keeps_names(run)

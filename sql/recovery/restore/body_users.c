@@ -32,11 +32,28 @@ static const char *unchanged(void *arg, const char *text, struct arena *mem)
     return text;
 }
 
+static const char *setting(void *arg, const char *name)
+{
+    (void)arg;
+    return strcmp(name, "check_function_bodies") == 0 ? "off" : NULL;
+}
+
+static enum status no_fact(void *arg, const struct func_question *q, struct arena *mem,
+                           struct bytes *out)
+{
+    (void)arg, (void)q, (void)mem, (void)out;
+    return ST_NOTFOUND;
+}
+
 void body_needs_of_part(const struct catalog *c, const struct table *t, enum ref_part part,
                         size_t at, struct uses *io)
 {
-    const struct func_catalog names = {
-        .oid_of = oid_of, .name_of = no_name, .show_types = unchanged, .arg = &c};
+    const struct func_catalog names = {.oid_of = oid_of,
+                                       .name_of = no_name,
+                                       .tell = no_fact,
+                                       .show_types = unchanged,
+                                       .setting = setting,
+                                       .arg = &c};
     const struct func_env env = {.enums = &c->enums, .catalog = &names};
 
     if (part == PART_INDEX)
