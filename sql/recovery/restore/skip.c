@@ -5,6 +5,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/recovery/restore/body_users.h"
 #include "sql/recovery/restore/check_int.h"
 
 static bool is_restored(const struct restore_check *c, const struct object *o)
@@ -131,9 +132,9 @@ static size_t add_named(const struct restore_check *c, struct restore_spec *r, c
 
 /* A partition's attached index goes with that of its table. */
 static void add_dependent_indexes(const struct restore_check *c, struct restore_spec *r,
-                                  uint32_t id)
+                                  const struct ref_link *users)
 {
-    for (const struct ref_link *l = refs_to(c->then->catalog, id); l != NULL; l = l->next) {
+    for (const struct ref_link *l = users; l != NULL; l = l->next) {
         const struct table *t = l->from->table;
         const struct index *ix = l->ref->part == PART_INDEX ? &t->indexes[l->ref->at] : NULL;
 
@@ -275,6 +276,7 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
                                    struct restore_spec *io, struct err *err)
 {
     const struct catalog *then = c->then->catalog;
+    const struct ref_link *const *by_body = body_users(then, c->then->mem);
     enum status st = ST_OK;
 
     io->skipped = arena_alloc(c->then->mem, (then->n_objects + 1) * sizeof *io->skipped);
@@ -293,8 +295,11 @@ enum status restore_choose_skipped(const struct restore_check *c, const char *na
     }
     for (size_t i = 0; i < io->n_skipped; i++)
         add_dependents(c, io, io->skipped[i]);
-    for (size_t i = 0; i < io->n_skipped; i++)
-        add_dependent_indexes(c, io, io->skipped[i]);
+    for (size_t i = 0; i < io->n_skipped; i++) {
+        add_dependent_indexes(c, io, refs_to(then, io->skipped[i]));
+        add_dependent_indexes(c, io,
+                              by_body[catalog_object_by_id(then, io->skipped[i]) - then->objects]);
+    }
     for (size_t i = 0; i < then->n_tables; i++)
         TRY(check_indexes_unneeded(c, then->tables[i], err));
     for (size_t i = 0; i < io->n_skipped; i++) {
