@@ -16,6 +16,7 @@
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/row_type.h"
 #include "sql/reject.h"
 
 static void add_node(void *arg, const struct bx *e, unsigned level)
@@ -351,7 +352,25 @@ static enum status check_name(struct binder *b, const char *schema, const struct
 enum status check_stored_name(struct binder *b, const char *schema, const struct object *found,
                               struct err *err)
 {
-    return check_name(b, schema, found, found->table == NULL, err);
+    const struct func_user *user = b->opts->env != NULL ? b->opts->env->user : NULL;
+
+    /* Reading a table runs its policies, except for a superuser. */
+    return check_name(b, schema, found,
+                      found->table == NULL ||
+                          (found->table->row_security && user != NULL && !user->superuser),
+                      err);
+}
+
+enum status check_stored_row_type(struct binder *b, const char *schema, const struct object *found,
+                                  struct err *err)
+{
+    const struct table *t = found->table;
+
+    for (size_t i = 0; schema == NULL && t != NULL && i < t->n_columns; i++) {
+        if (t->columns[i].domain != 0 || row_type_has_domain(b->opts->catalog, t->columns[i].type))
+            return check_not_writers(b, found, err);
+    }
+    return t != NULL || schema != NULL ? ST_OK : check_not_writers(b, found, err);
 }
 
 /* Reports whether a superuser acts unasked in an ordinary role's statement. Functions and domains

@@ -35,6 +35,8 @@ enum status bind_type(struct binder *b, const struct type_name *name, struct nam
         st = bind_check_usage(b, o, false, err);
         if (st == ST_OK && o != NULL && o->labels == NULL)
             st = check_stored_name(b, name->schema, o, err);
+        if (st == ST_OK && o != NULL && o->table != NULL)
+            st = check_stored_row_type(b, name->schema, o, err);
     }
     if (st != ST_OK || b->opts->uses == NULL)
         return st;
@@ -122,6 +124,7 @@ static enum status bind_row_cast(struct binder *b, struct block *k, const struct
     if (b->opts->uses != NULL && !(b->opts->uses->of_query && is_null_cast(e)))
         return bind_unsupported(err, e->pos,
                                 "a cast to the row type of a temporary table in a definition");
+    TRY(check_stored_row_type(b, e->cast.type.schema, relation, err));
     bind_note_use(b, (struct bind_use){.object = relation, .row_type = &e->cast.type});
     TRY(shape_of_relation(b, relation, &shape, err));
     TRY(bind_expr(b, k, e->cast.arg, &arg, err));

@@ -12,6 +12,9 @@
  * such a body. */
 enum status check_stored_name(struct binder *b, const char *schema, const struct object *found,
                               struct err *err) MRD_CHECKED;
+/* Adds to that for the row type of a relation, whose values run the domains of its columns. */
+enum status check_stored_row_type(struct binder *b, const char *schema, const struct object *found,
+                                  struct err *err) MRD_CHECKED;
 /* The same for a table that is written, which runs its defaults and checks, and gets the values. */
 enum status check_stored_target(struct binder *b, const char *schema, const struct object *table,
                                 struct err *err) MRD_CHECKED;
