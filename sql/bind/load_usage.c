@@ -24,9 +24,10 @@ bool load_lends_schema(const struct catalog *c, const struct func_env *env, uint
            check_usage(c, lender, schema, NULL) == ST_OK;
 }
 
-/* Stored expressions call functions by id, without a check of USAGE. A quoted body needs no search
- * here, because each of its names is checked when it is bound. */
-static bool leads_to_definer(const struct catalog *c, const struct object *from)
+/* Does it reach a SECURITY DEFINER function or a sequence? Stored expressions name those by id,
+ * without a check of USAGE. A quoted body needs no search here, because each of its names is checked
+ * when it is bound. */
+static bool leads_to_closed(const struct catalog *c, const struct object *from)
 {
     struct uses found = {.lists = true};
     bool leads = false;
@@ -36,12 +37,14 @@ static bool leads_to_definer(const struct catalog *c, const struct object *from)
         const struct object *o = catalog_object_by_id(c, (uint32_t)found.rows[i]);
         const struct refs all = o != NULL ? refs_of(c, o) : (struct refs){0};
 
-        leads = o != NULL && o->function != NULL && o->function->options.definer == 't';
+        leads = o != NULL && (o->sequence != NULL ||
+                              (o->function != NULL && o->function->options.definer == 't'));
         for (size_t k = 0; k < all.n; k++) {
             const struct ref *r = &all.items[k];
 
-            /* A row type runs only the checks of its columns' domains. */
-            if (r->id != 0 && (o->table == NULL || r->part == PART_COLUMN))
+            /* A type runs only checks, and a row type only those of its columns' domains. */
+            if (r->id != 0 && (o->table == NULL || r->part == PART_COLUMN) &&
+                (o->domain == NULL || r->part != PART_DEFAULT))
                 uses_add(&found, r->id);
         }
     }
@@ -51,14 +54,14 @@ static bool leads_to_definer(const struct catalog *c, const struct object *from)
 
 bool load_lends_object(const struct catalog *c, const struct func_env *env, const struct object *o)
 {
-    return o->sequence == NULL && load_lends_schema(c, env, o->schema) && !leads_to_definer(c, o);
+    return load_lends_schema(c, env, o->schema) && !leads_to_closed(c, o);
 }
 
 enum status load_check_type(const struct catalog *c, const struct func_env *env,
                             const struct object *o, struct err *err)
 {
     if (o == NULL || catalog_is_temp(o->id) || !load_lends_schema(c, env, o->schema) ||
-        !leads_to_definer(c, o))
+        !leads_to_closed(c, o))
         return ST_OK;
     return check_usage(c, env->user->role, o->schema, err);
 }

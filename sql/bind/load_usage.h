@@ -4,7 +4,8 @@
  * That code runs as the table's owner, but a dump grants USAGE on schemas after the rows and
  * indexes. So during a load it may name functions and types in the schemas that the loading role
  * may use. That opens nothing: they run as the owner, who can read their definitions and could copy
- * them. Relations, sequences and whatever leads to a SECURITY DEFINER function stay closed.
+ * them. Relations stay closed, and so does all that leads to a sequence or a SECURITY DEFINER
+ * function.
  * Thread: the statement's.
  */
 #ifndef MRD_SQL_BIND_LOAD_USAGE_H
