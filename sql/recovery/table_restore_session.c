@@ -355,7 +355,8 @@ void restore_warn_of_oids(struct restore_run *run, const struct table *t)
 {
     restore_warn(run,
                  "table %s has values of regclass or a similar type whose objects do not exist "
-                 "here; they name today's object of that name, or keep their numbers",
+                 "here or are indexes built last; they name today's object of that name, or keep "
+                 "their numbers",
                  names_show_full(run->then, catalog_object_by_id(run->then, t->id), &run->mem));
 }
 

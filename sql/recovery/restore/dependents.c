@@ -552,6 +552,19 @@ static void add_referrers(struct search *s, uint32_t id)
         add_referrer(s, l);
 }
 
+/* A foreign key records only the columns of the unique index that it needs. */
+static bool is_key_on(const struct ref_link *l, const struct table *t, const struct index *ix)
+{
+    const struct foreign_key *key = l->from->table != NULL && l->ref->part == PART_CONSTRAINT
+                                        ? l->from->table->constraints[l->ref->at].foreign
+                                        : NULL;
+    bool is_on = key != NULL && key->parent == t->id && ix->unique && key->n == ix->n_parts;
+
+    for (size_t i = 0; is_on && i < key->n; i++)
+        is_on = index_has_part(ix, table_column_of_id(t, key->parent_columns[i]));
+    return is_on;
+}
+
 /* All that names a lost index is lost too. So is a table whose partition key names any, because its
  * rows are loaded before the index comes back. */
 static void add_index_referrers(struct search *s, const struct table *t, const struct index *ix,
@@ -560,7 +573,7 @@ static void add_index_referrers(struct search *s, const struct table *t, const s
     size_t first = s->found.n;
 
     for (const struct ref_link *l = refs_to(s->then, t->id); l != NULL; l = l->next) {
-        if (ref_index(s->then, l->from, l->ref) == ix)
+        if (ref_index(s->then, l->from, l->ref) == ix || is_key_on(l, t, ix))
             add_referrer(s, l);
     }
     for (struct dependent *d = s->found.items + first; d < s->found.items + s->found.n; d++) {
@@ -571,6 +584,13 @@ static void add_index_referrers(struct search *s, const struct table *t, const s
         d->why_lost = arena_printf(s->mem, "it names index %s, which %s", ix->name,
                                    is_lost ? "does not come back" : "comes back last");
     }
+    if (t->replica_identity == REPLICA_INDEX && table_declared_identity(t) == ix)
+        add(s,
+            (struct dependent){.kind = DEPENDENT_LOST,
+                               .object = catalog_object_by_id(s->then, t->id),
+                               .why_lost = "its index was dropped",
+                               .shown = arena_printf(s->mem, "the replica identity of table %s.%s",
+                                                     t->schema_name, t->name)});
     for (size_t i = 0; t->partitioning != NULL && i < t->partitioning->n; i++) {
         const struct table *below = catalog_table_by_id(s->then, t->partitioning->items[i].table);
 
