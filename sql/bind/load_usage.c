@@ -25,8 +25,8 @@ bool load_lends_schema(const struct catalog *c, const struct func_env *env, uint
 }
 
 /* Does it reach a SECURITY DEFINER function or a sequence? Stored expressions name those by id,
- * without a check of USAGE. A quoted body needs no search here, because each of its names is checked
- * when it is bound. */
+ * without a check of USAGE. A quoted body needs no search here, because each of its names is
+ * checked when it is bound. */
 static bool leads_to_closed(const struct catalog *c, const struct object *from)
 {
     struct uses found = {.lists = true};
