@@ -17,6 +17,7 @@ struct planning {
     struct restore_spec request;
     bool allow_transit, live;
     bool limited;            /* the role is no superuser */
+    bool by_id;              /* the backups of a database that only had the name do not count */
     const char *skip;        /* the option's value, or NULL */
     tstamp as_of;            /* the restored tables have every commit up to here */
     struct catalog *now;     /* of the session's database; a reference */

@@ -57,7 +57,7 @@ static struct database_search search_of(const struct planning *p, const struct a
                                     .ids = of->ids,
                                     .until = of->until,
                                     .n_ids = of->n,
-                                    .only_by_id = p->limited,
+                                    .only_by_id = p->limited || p->by_id,
                                     .cluster = p->request.cluster_id,
                                     .t = p->request.ts,
                                     .or_cluster = true};
@@ -550,6 +550,66 @@ out:
     return st;
 }
 
+static bool holds_own_database(const struct planning *p)
+{
+    return p->request.same_cluster && catalog_object_by_id(p->source->all, p->s->database) != NULL;
+}
+
+/* After two databases have swapped their names, the other one may have the newer backup under this
+ * name. Any backup of the session's database goes before that. `request` is the one as written. */
+static enum status prefer_own_database(struct planning *p, const struct restore_spec *request,
+                                       struct err *err)
+{
+    const struct restore_spec chosen = p->request;
+    const struct folder_doubt doubt = p->doubt;
+    struct restore_source *other = p->source;
+    struct err why;
+    enum status st;
+
+    if (chosen.kind == RESTORE_DATABASE || p->s->database == CATALOG_THE_DATABASE || p->limited ||
+        !chosen.same_cluster || chosen.latest || holds_own_database(p))
+        return ST_OK;
+    p->source = NULL;
+    p->request = *request;
+    p->by_id = true;
+    st = open_backups(p, NULL, &why);
+    p->by_id = false;
+    p->doubt = doubt;
+    if (st == ST_OK && holds_own_database(p)) {
+        restore_source_close(other);
+        return ST_OK;
+    }
+    restore_source_close(p->source);
+    p->source = other;
+    p->request = chosen;
+    return unless_refused(st, &why, err);
+}
+
+static bool is_of_ancestry(const struct planning *p)
+{
+    const struct ancestry ancestry = ancestry_of(p);
+
+    for (size_t i = 0; i < ancestry.n; i++) {
+        if (ancestry.ids[i] == p->request.source_database)
+            return true;
+    }
+    return false;
+}
+
+static void warn_of_namesake(const struct planning *p)
+{
+    const uint32_t id = p->request.source_database;
+    const struct object *today =
+        p->request.same_cluster && id != CATALOG_THE_DATABASE && !is_of_ancestry(p)
+            ? catalog_object_by_id(p->now, id)
+            : NULL;
+
+    if (today != NULL)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "the source is another database, which had this name and is \"%s\" today",
+                       today->name);
+}
+
 static enum status refuse_missing_database(const struct planning *p, struct err *err)
 {
     const struct ancestry ancestry = ancestry_of(p);
@@ -570,14 +630,10 @@ static enum status refuse_missing_database(const struct planning *p, struct err 
  * grants to PUBLIC along, and only CONNECT kept others from using those. */
 static enum status check_same_tenant(const struct planning *p, struct err *err)
 {
-    const struct ancestry ancestry = ancestry_of(p);
     uint32_t was = rights_database(p->then).owner, is = rights_database(p->now).owner;
 
-    for (size_t i = 0; i < ancestry.n; i++) {
-        if (ancestry.ids[i] == p->request.source_database)
-            return ST_OK;
-    }
-    if (!p->request.same_cluster || was == is || roles_is_superuser(p->now, is))
+    if (is_of_ancestry(p) || !p->request.same_cluster || was == is ||
+        roles_is_superuser(p->now, is))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                   "at that time, \"%s\" was another database, which belonged to role \"%s\"",
@@ -608,6 +664,7 @@ enum status planning_open_source(struct planning *p, struct err *err)
 {
     struct restore_spec *r = &p->request;
     const bool is_newest = r->ts == BACKUP_NEWEST, names_cluster = r->cluster_id != NULL;
+    const struct restore_spec written = *r;
     struct restore_status former;
     enum status st;
 
@@ -626,6 +683,8 @@ enum status planning_open_source(struct planning *p, struct err *err)
     } else {
         TRY(mention_former_cluster(p, open_any_backups(p, err), err));
     }
+    if (!p->t->from_history)
+        TRY(prefer_own_database(p, &written, err));
     if (is_newest && p->doubt.reach > p->source->ts)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "a newer backup is passed over: %s",
                        p->doubt.text);
@@ -643,7 +702,10 @@ enum status planning_open_source(struct planning *p, struct err *err)
                       "cannot restore tables into a database with another encoding");
         return err_hint(err, "Restore the whole database under a new name, and copy the rows.");
     }
-    st = r->kind != RESTORE_DATABASE ? check_same_tenant(p, err) : ST_OK;
+    if (r->kind != RESTORE_DATABASE) {
+        TRY(check_same_tenant(p, err));
+        warn_of_namesake(p);
+    }
 out:
     return st;
 }
