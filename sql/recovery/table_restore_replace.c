@@ -134,6 +134,9 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
                                  .copy = &copy};
     const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
     struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
+    const char *own_path =
+        owner.superuser ? NULL : guest_role_default(s, catalog, owner.role, "search_path");
+    struct setting_override callers_path;
     struct index_overrides overrides = {0};
     struct prepared p;
     uint64_t count;
@@ -146,6 +149,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     prepared_init(s, &p, &stmt, &s->pool.held);
     TRY(restore_rows_seek(run->source, from, (struct bytes){0}, err));
     TRY(guest_guard_path(s, catalog, &owner, err));
+    if (own_path != NULL) /* it goes before the one that the database's owner has chosen */
+        TRY(settings_override(s->settings, "search_path", own_path, &callers_path, err));
     if (owner.superuser) /* a copy of a tenant's database belongs to a superuser */
         owner.stored_author = s->who.shown.stored_author = ROLES_NO_AUTHOR;
     txn_allow_slack(s->txn);
@@ -156,6 +161,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     restore_enter_index_settings(run, catalog, to->table, &overrides);
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
     restore_leave_index_settings(run, &overrides);
+    if (own_path != NULL)
+        settings_end_override(s->settings, &callers_path, false);
     s->env.user = &s->who.shown;
     s->who.job_owner = s->who.shown.stored_author = 0;
     s->feed = NULL;

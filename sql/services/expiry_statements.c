@@ -7,7 +7,6 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/catalog/placement.h"
-#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
 #include "sql/parse/deparse.h"
@@ -159,21 +158,11 @@ static enum status run(struct expiry_session *e, struct buf *sql, struct results
 }
 
 /* The session has the database's settings, but not those of the role that its triggers run as. */
-static enum status take_owners_limit(struct expiry_session *e, struct err *err)
+static enum status take_owners_default(struct expiry_session *e, const char *name, struct err *err)
 {
-    static const char name[] = "temp_file_limit";
-    char here[ROLE_SETTING_PREFIX_MAX], key[ROLE_SETTING_PREFIX_MAX + sizeof name];
-    const char *const prefixes[] = {role_setting_prefix(e->session->database, here), SETTING_PLAIN};
+    const char *value = guest_role_default(e->session, e->catalog, e->owner.role, name);
 
-    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
-        const struct object *setting;
-
-        (void)snprintf(key, sizeof key, "%s%s", prefixes[i], name);
-        setting = catalog_object(e->catalog, e->owner.role, key);
-        if (setting != NULL)
-            return session_set(e->session, name, setting->comment, err);
-    }
-    return ST_OK;
+    return value != NULL ? session_set(e->session, name, value, err) : ST_OK;
 }
 
 enum status expiry_open(struct expiry_session *e, struct sql_database *db,
@@ -196,7 +185,9 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     /* The statements are the first superuser's, and whatever they call runs as the owner. */
     e->owner = roles_owner_of(e->catalog, e->table, &e->session->who.shown);
     TRY(guest_guard_path(e->session, e->catalog, &e->owner, err));
-    TRY(take_owners_limit(e, err));
+    TRY(take_owners_default(e, "temp_file_limit", err));
+    if (!e->owner.superuser)
+        TRY(take_owners_default(e, "search_path", err));
     e->owner.session = e->owner.current;
     e->owner.is_job = true;
     e->session->who.job_owner = e->owner.role;
