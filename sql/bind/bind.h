@@ -306,7 +306,7 @@ struct table_rules {
     bool has_user_types;      /* in any column */
     struct row_check *checks; /* by name: so they are looked at */
     size_t n_checks;
-    const struct func_user *checker; /* as whom those and the domains run; NULL: the writer */
+    struct load_checker *checker; /* see load_usage.h; NULL: the writer runs checks and domains */
     struct row_value *generated;
     size_t n_generated;
     struct row_value *computed; /* likewise, for indexes */

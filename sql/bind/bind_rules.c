@@ -8,6 +8,7 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/field_domains.h"
 #include "sql/bind/index_env.h"
+#include "sql/bind/load_usage.h"
 #include "sql/bind/named.h"
 #include "sql/bind/partition_key.h"
 #include "sql/bind/routine.h"
@@ -666,17 +667,23 @@ static enum status bind_conditions(const struct bind_options *opts, const struct
 
     if (is_superusers_load(opts->env)) {
         struct func_env *env = ARENA_COPY(opts->mem, opts->env, 1, 0);
-        struct func_user *owner = arena_alloc(opts->mem, sizeof *owner);
+        struct func_user *owner;
 
+        io->checker = arena_zalloc(opts->mem, sizeof *io->checker);
+        owner = &io->checker->owner;
         *owner = roles_owner_of(opts->catalog, t, env->user);
         owner->current = arena_strdup(opts->mem, owner->current != NULL ? owner->current : "");
         owner->is_job = true; /* a superuser's table runs other roles' code as they do */
-        io->checker = env->user = owner;
+        env->user = owner;
         own.env = env;
+        if (own.shared == NULL)
+            own.shared = arena_zalloc(opts->mem, sizeof *own.shared);
         acting = acting_begin(env, owner);
     }
     TRY(bind_column_domains(&own, t, io, err));
     TRY(bind_checks(&own, t, io, err));
+    if (io->checker != NULL)
+        io->checker->may_write = own.shared->writes;
 out:
     acting_end(acting);
     return st;

@@ -14,6 +14,13 @@
 #include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
 
+/* How a table's checks and domains run while a superuser loads a dump. */
+struct load_checker {
+    struct func_user owner;
+    bool may_write; /* a failure may then leave a write half done, so it cannot be passed over */
+    bool has_warned;
+};
+
 /* May names be looked up in the schema because of a load? What is found must still be checked. */
 bool load_lends_schema(const struct catalog *c, const struct func_env *env, uint32_t schema);
 /* May the object be named because of a load? */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sql/bind/index_env.h"
+#include "sql/bind/load_usage.h"
 #include "sql/catalog/rights.h"
 #include "sql/expr/author.h"
 #include "sql/types/current_value.h"
@@ -291,6 +292,23 @@ static bool may_assign(const struct dml *update, size_t column)
     return false;
 }
 
+/* A dump grants privileges last, so a check may lack one that it had when the row was written. The
+ * load then takes the row on trust instead of losing the table. */
+static bool passes_over(const struct rules_env *e, const struct err *why)
+{
+    struct load_checker *checker = e->rules->checker;
+    const struct func_catalog *session = e->env->catalog;
+
+    if (checker->may_write || strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
+        return false;
+    if (!checker->has_warned)
+        session->warn(session->arg,
+                      arena_printf(e->mem, "rows of table \"%s\" are loaded without a check: %s",
+                                   e->table->name, why->msg));
+    checker->has_warned = true;
+    return true;
+}
+
 /* Evaluates a domain, or else the condition of a check, as the rules' checker. */
 static __attribute__((noinline)) enum status
 test_as_checker(const struct rules_env *e, const struct row_domain *d, const struct bx *cond,
@@ -298,12 +316,22 @@ test_as_checker(const struct rules_env *e, const struct row_domain *d, const str
 {
     struct author_scope scope;
     const struct rules_env own = {e->table, e->rules, &scope.env, e->mem};
+    struct err why;
     enum status st;
 
-    enter_owner(&scope, e->env, e->rules->checker);
-    st = d != NULL ? domain_check(d->domain, &row[d->column], own.env, own.mem, err)
-                   : rule_holds(&own, cond, row, out_holds, err);
+    *out_holds = true;
+    err_clear(&why);
+    enter_owner(&scope, e->env, &e->rules->checker->owner);
+    st = d != NULL ? domain_check(d->domain, &row[d->column], own.env, own.mem, &why)
+                   : rule_holds(&own, cond, row, out_holds, &why);
     author_leave(&scope);
+    if (st == ST_OK || (st == ST_REJECT && passes_over(e, &why)))
+        return ST_OK;
+    if (strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
+        (void)err_hint(&why, "A load runs checks as their table's owner. Load --section=pre-data, "
+                             "grant the privilege, and load the rest.");
+    if (err != NULL)
+        *err = why;
     return st;
 }
 
@@ -323,7 +351,7 @@ enum status rules_check_assigned(const struct rules_env *e, const struct dml *up
                            : old != NULL && is_unchanged(&old[d->column], &row[d->column]))
             continue;
         st = e->rules->checker != NULL
-                 ? test_as_checker(e, d, NULL, row, NULL, err)
+                 ? test_as_checker(e, d, NULL, row, &(bool){true}, err)
                  : domain_check(d->domain, &row[d->column], e->env, e->mem, err);
         if (st != ST_OK)
             return st;
