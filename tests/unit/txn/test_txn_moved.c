@@ -407,7 +407,8 @@ static void vote_waits_for_inherited_versions(void **state)
     txn_free(t);
 }
 
-/* A vote binds the next leader of the tablet, where an older transaction may wound the voter. */
+/* A vote binds the next leader of the tablet, however early the voter loses its locks there.
+ * Waiting to wound it would outlast the vote, so it ends by itself. */
 static void stopping_leader_keeps_what_was_voted(void **state)
 {
     size_t leader = world_leader(&w);
@@ -415,7 +416,7 @@ static void stopping_leader_keeps_what_was_voted(void **state)
     struct txn *older = begin_rw(gateway), *t;
     struct err err;
     struct op op;
-    tstamp ts;
+    tstamp ts, bound;
 
     (void)state;
     assert_int_equal(put_str(older, "x", "2"), ST_OK);
@@ -424,10 +425,11 @@ static void stopping_leader_keeps_what_was_voted(void **state)
     read_and_vote(t, &op);
     world_stop(&w, leader);
     (void)world_leader(&w);
-    must(commit(older, &ts, &err), &err);
-    assert_true(ts > op.a.ts);
+    bound = op.a.ts;
     op_fini(&op);
     txn_free(t);
+    must(commit(older, &ts, &err), &err);
+    assert_true(ts > bound);
 }
 
 /* A vote binds whoever comes after the tablet that gave it: a write there lies above it. */
