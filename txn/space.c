@@ -373,6 +373,8 @@ void space_return_leases(struct txn_space *s, node_id leader, uint64_t term, uin
     if (fence != 0)
         gate_recall(&s->gate, rows, &r);
     say_returned(s, &r);
+    if (fence != 0 && rows == NULL)
+        atomic_fetch_add(&s->n_returns, 1);
     if (rows !=
         NULL) /* nobody else may ask for a while; the answer comes when the change is through */
         renew(s);

@@ -89,6 +89,7 @@ struct txn_space {
     _Atomic bool stopped;
     _Atomic bool draining;        /* txn_space_drain was called */
     _Atomic bool releasing_lease; /* the schema lease is no longer renewed */
+    _Atomic unsigned n_returns;   /* answers to revocations of the whole schema lease */
     _Atomic bool dozing;          /* the ticker sleeps for long: what begins rouses it */
     int64_t alarm_mono;           /* mu; 0: none is set */
     int64_t calm_mono;            /* the ticker's: no alarm rings before */

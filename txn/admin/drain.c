@@ -57,11 +57,13 @@ bool txn_release_schema_lease(struct txn_space *s)
     int64_t next_request = mono_now();
     int64_t deadline =
         next_request + RELEASE_WAIT_MS * (int64_t)NS_PER_MS + atomic_load(&s->gate.distance_ns);
+    const unsigned n_returns = atomic_load(&s->n_returns);
 
     atomic_store(&s->releasing_lease, true);
-    while (may_hold_lease(s)) {
+    /* The leader may count a grant that has never been used here, so it is asked in any case. */
+    while (may_hold_lease(s) || atomic_load(&s->n_returns) == n_returns) {
         if (mono_now() >= deadline)
-            return false;
+            return !may_hold_lease(s);
         if (mono_now() >= next_request) {
             request_release(s);
             next_request = mono_now() + RELEASE_REPEAT_MS * (int64_t)NS_PER_MS;

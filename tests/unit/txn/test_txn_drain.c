@@ -105,6 +105,27 @@ static void change_does_not_wait_for_a_released_lease(void **state)
     assert_true(change_schema(world_space(&w, leader)) < lease.until);
 }
 
+/* A statement may be cancelled while its grant is on the way, so the gateway never sees it. */
+static void lease_that_the_gateway_has_missed_is_released(void **state)
+{
+    size_t leader = world_leader(&w), gateway = (leader + 1) % WORLD_NODES;
+    struct txn_space *s = world_space(&w, gateway);
+    struct err err;
+    struct op op;
+    tstamp until;
+
+    (void)state;
+    op_init(&op, s, REQUEST_LEASE, NULL);
+    must(op_run(&op, &err), &err);
+    until = op.a.lease.until;
+    op_fini(&op);
+    assert_true(txn_release_schema_lease(s));
+    mono_sleep_until(mono_now() + 10 * (int64_t)NS_PER_MS); /* virtual time */
+
+    world_crash(&w, gateway);
+    assert_true(change_schema(world_space(&w, leader)) < until);
+}
+
 /* T9: the answer to a release says nothing about a lease that was granted after it was sent. */
 static void late_answer_does_not_end_a_later_lease(void **state)
 {
@@ -145,6 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(drain_waits_for_the_decision_until_its_deadline),
         WORLD_TEST(change_does_not_wait_for_a_released_lease),
+        WORLD_TEST(lease_that_the_gateway_has_missed_is_released),
         WORLD_TEST(late_answer_does_not_end_a_later_lease),
         WORLD_TEST(release_gives_up_on_a_silent_leader),
     };
