@@ -18,8 +18,8 @@ enum { TXN_DRAIN_MS = 1000 }; /* how long a server waits */
 bool txn_space_drain(struct txn_space *s, int64_t deadline_mono_ns);
 
 /* Gives this node's schema lease back and stops renewing it, so that schema changes need not wait
- * for it to expire (T9). Returns false if the catalog's leader has not revoked it within 100 ms
- * and three round trips. Call it before txn_space_stop. */
+ * for it to expire (T9). It waits for the catalog's leader to revoke it, for at most 100 ms and
+ * three round trips. Returns false if the node may still hold it. Call it before txn_space_stop. */
 bool txn_release_schema_lease(struct txn_space *s);
 
 /* A leader of release 0.1.0 cannot take a lease back, but its schema changes proceed while the

@@ -407,9 +407,10 @@ static void vote_waits_for_inherited_versions(void **state)
     txn_free(t);
 }
 
-/* A vote binds the next leader of the tablet, however early the voter loses its locks there.
- * Waiting to wound it would outlast the vote, so it ends by itself. */
-static void stopping_leader_keeps_what_was_voted(void **state)
+enum voter_end { VOTER_ENDS_ITSELF, VOTER_IS_WOUNDED };
+
+/* A vote binds the next leader of the tablet, however the voter loses its locks there. */
+static void assert_vote_binds_successor(enum voter_end end)
 {
     size_t leader = world_leader(&w);
     struct txn_space *gateway = world_space(&w, (leader + 1) % WORLD_NODES);
@@ -418,7 +419,6 @@ static void stopping_leader_keeps_what_was_voted(void **state)
     struct op op;
     tstamp ts, bound;
 
-    (void)state;
     assert_int_equal(put_str(older, "x", "2"), ST_OK);
     (void)put("x", "1");
     t = begin_rw(gateway);
@@ -427,9 +427,25 @@ static void stopping_leader_keeps_what_was_voted(void **state)
     (void)world_leader(&w);
     bound = op.a.ts;
     op_fini(&op);
-    txn_free(t);
+    if (end == VOTER_ENDS_ITSELF)
+        txn_free(t);
     must(commit(older, &ts, &err), &err);
     assert_true(ts > bound);
+    if (end == VOTER_IS_WOUNDED)
+        txn_free(t);
+}
+
+/* The wait for a wound outlasts the vote, so only this case writes before the bound has passed. */
+static void stopping_leader_keeps_what_was_voted(void **state)
+{
+    (void)state;
+    assert_vote_binds_successor(VOTER_ENDS_ITSELF);
+}
+
+static void voter_is_wounded_at_the_next_leader(void **state)
+{
+    (void)state;
+    assert_vote_binds_successor(VOTER_IS_WOUNDED);
 }
 
 /* A vote binds whoever comes after the tablet that gave it: a write there lies above it. */
@@ -575,6 +591,7 @@ int main(void)
         WORLD_TEST(merge_waits_for_lock_holders),
         WORLD_TEST(vote_waits_for_inherited_versions),
         WORLD_TEST(stopping_leader_keeps_what_was_voted),
+        WORLD_TEST(voter_is_wounded_at_the_next_leader),
         WORLD_TEST(merge_keeps_what_was_voted),
         WORLD_TEST(commit_that_missed_a_split_is_over_for_good),
         WORLD_TEST(recovery_follows_a_failover_at_once),
