@@ -676,14 +676,10 @@ static enum status bind_conditions(const struct bind_options *opts, const struct
         owner->is_job = true; /* a superuser's table runs other roles' code as they do */
         env->user = owner;
         own.env = env;
-        if (own.shared == NULL)
-            own.shared = arena_zalloc(opts->mem, sizeof *own.shared);
         acting = acting_begin(env, owner);
     }
     TRY(bind_column_domains(&own, t, io, err));
     TRY(bind_checks(&own, t, io, err));
-    if (io->checker != NULL)
-        io->checker->may_write = own.shared->writes;
 out:
     acting_end(acting);
     return st;

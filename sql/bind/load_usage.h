@@ -17,7 +17,6 @@
 /* How a table's checks and domains run while a superuser loads a dump. */
 struct load_checker {
     struct func_user owner;
-    bool may_write; /* a failure may then leave a write half done, so it cannot be passed over */
     bool has_warned;
 };
 

@@ -510,6 +510,7 @@ enum status run_open(const struct run_options *opts, struct run **out, struct er
         (void)err_hint(err, "Use the REFRESH MATERIALIZED VIEW command.");
         return ST_REJECT;
     }
+    opts->pool->n_writers += opts->bound->dml != NULL || opts->bound->with_writes;
     mem = run_pool_take(opts->pool);
     r = arena_zalloc(mem, sizeof *r);
     r->o = *opts;

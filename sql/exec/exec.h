@@ -43,6 +43,7 @@ struct run_pool {
     size_t budget;               /* for all of the arenas together */
     size_t held;
     struct run *running; /* the innermost that is making a row now; or NULL */
+    uint64_t n_writers;  /* runs opened so far that change rows */
     /* Runs PL/pgSQL; NULL in a pool that belongs to no session. */
     enum status (*interpret)(void *session, const struct interpreted_call *call, struct err *err);
     enum status (*fire)(void *session, const struct trigger_call *call, struct err *err);

@@ -4,7 +4,9 @@
 
 #include "sql/bind/index_env.h"
 #include "sql/bind/load_usage.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec.h"
 #include "sql/expr/author.h"
 #include "sql/types/current_value.h"
 #include "sql/types/datum_same.h"
@@ -100,6 +102,13 @@ static void enter_owner(struct author_scope *scope, const struct func_env *env,
     scope->acting = acting_begin(env, &scope->user);
 }
 
+static void hint_at_grants(struct err *err)
+{
+    if (err != NULL && strcmp(err->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
+        (void)err_hint(err, "A load runs a table's code as its owner. Load --section=pre-data, "
+                            "grant the privilege, and load the rest.");
+}
+
 /* A domain's check, or a function that is declared immutable, may still have effects. It must not
  * get the privileges of a role that merely deletes a row or alters the table. */
 static enum status eval_as_owner(const struct row_value *v, struct eval ev, struct datum *out,
@@ -112,6 +121,8 @@ static enum status eval_as_owner(const struct row_value *v, struct eval ev, stru
     ev.env = &scope.env;
     st = bx_eval_typed(v->value, &ev, out, err);
     author_leave(&scope);
+    if (st == ST_REJECT && acting_lender(&scope.env) != 0 && dump_is_reading(&scope.env))
+        hint_at_grants(err);
     return st;
 }
 
@@ -299,7 +310,7 @@ static bool passes_over(const struct rules_env *e, const struct err *why)
     struct load_checker *checker = e->rules->checker;
     const struct func_catalog *session = e->env->catalog;
 
-    if (checker->may_write || strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
+    if (strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) != 0)
         return false;
     if (!checker->has_warned)
         session->warn(session->arg,
@@ -309,13 +320,20 @@ static bool passes_over(const struct rules_env *e, const struct err *why)
     return true;
 }
 
-/* Evaluates a domain, or else the condition of a check, as the rules' checker. */
+static uint64_t count_writers(const struct func_env *env)
+{
+    return env->runs != NULL ? env->runs->n_writers : 0;
+}
+
+/* Evaluates a domain, or else the condition of a check, as the rules' checker. A check that has
+ * begun to write is never passed over, because its work would stay half done. */
 static __attribute__((noinline)) enum status
 test_as_checker(const struct rules_env *e, const struct row_domain *d, const struct bx *cond,
                 const struct datum *row, bool *out_holds, struct err *err)
 {
     struct author_scope scope;
     const struct rules_env own = {e->table, e->rules, &scope.env, e->mem};
+    const uint64_t n_writers = count_writers(e->env);
     struct err why;
     enum status st;
 
@@ -325,11 +343,10 @@ test_as_checker(const struct rules_env *e, const struct row_domain *d, const str
     st = d != NULL ? domain_check(d->domain, &row[d->column], own.env, own.mem, &why)
                    : rule_holds(&own, cond, row, out_holds, &why);
     author_leave(&scope);
-    if (st == ST_OK || (st == ST_REJECT && passes_over(e, &why)))
+    if (st == ST_OK ||
+        (st == ST_REJECT && count_writers(e->env) == n_writers && passes_over(e, &why)))
         return ST_OK;
-    if (strcmp(why.sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0)
-        (void)err_hint(&why, "A load runs checks as their table's owner. Load --section=pre-data, "
-                             "grant the privilege, and load the rest.");
+    hint_at_grants(&why);
     if (err != NULL)
         *err = why;
     return st;
