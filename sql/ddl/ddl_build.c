@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "base/arena_array.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/mutant.h"
@@ -437,17 +438,35 @@ out:
     return st;
 }
 
+/* Returns the table without the expressions that only its other indexes need. Those may fail, or
+ * need a privilege that only their own build was lent. */
+static const struct table *narrow_to_index(const struct table *t, const struct index *ix,
+                                           struct arena *mem)
+{
+    struct column *columns;
+    struct table *narrow;
+
+    if (ix->primary || t->rewrite.converted != 0 || !table_has_computed(t))
+        return t;
+    narrow = ARENA_COPY(mem, t, 1, 0);
+    narrow->columns = columns = ARENA_COPY(mem, t->columns, t->n_columns, 0);
+    for (uint16_t i = 0; i < t->n_columns; i++) {
+        if (!row_index_covers(t, ix, i) && !(ix->partial && ix->where == i))
+            columns[i].computed_sql = NULL;
+    }
+    return narrow;
+}
+
 /* Without a session, the body of a function may not even bind. Any other expression has to, because
  * a restore computes it without one. */
-static enum status bind_chunk(struct chunk *k, const char *settings, struct arena *mem,
-                              struct err *err)
+static enum status bind_chunk(struct chunk *k, const struct table *narrow, const char *settings,
+                              struct arena *mem, struct err *err)
 {
     const struct bind_options opts = {.catalog = k->catalog, .env = &k->env, .mem = mem};
     const struct guest_request request = {k->catalog,     k->table, k->txn,
                                           TXN_READ_WRITE, &k->env,  k->limits};
     struct table_rules *rules = &k->rules;
-    enum status bound =
-        bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err);
+    enum status bound = bind_computed(&opts, narrow, 0, &rules->computed, &rules->n_computed, err);
     enum status st = ST_OK;
 
     if (bound == ST_OK && !rules_run_statements(rules))
@@ -457,7 +476,7 @@ static enum status bind_chunk(struct chunk *k, const char *settings, struct aren
         return bound;
     guest_serve(k->guest, &k->env);
     index_settings_apply(index_settings_of_table(k->catalog, k->table, settings, mem), &k->env);
-    TRY(bind_computed(&opts, k->table, 0, &rules->computed, &rules->n_computed, err));
+    TRY(bind_computed(&opts, narrow, 0, &rules->computed, &rules->n_computed, err));
     if (!rules_run_statements(rules))
         st = bound;
 out:
@@ -469,7 +488,8 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
                               const struct index *ix, const struct zone *zone, const char *settings,
                               struct arena *mem, struct err *err)
 {
-    bool computed = table_has_computed(t);
+    const struct table *narrow = narrow_to_index(t, ix, mem);
+    bool computed = table_has_computed(narrow);
     enum status st;
 
     (void)catalog_use_text_rules(c);
@@ -490,7 +510,7 @@ static enum status chunk_init(struct chunk *k, const struct catalog *c, const st
     k->want = arena_zalloc(mem, t->n_columns);
     for (uint16_t i = 0; i < t->n_columns; i++)
         k->want[i] = computed || row_index_covers(t, ix, i) || index_copies_rows(t, ix);
-    st = computed ? bind_chunk(k, settings, mem, err) : ST_OK;
+    st = computed ? bind_chunk(k, narrow, settings, mem, err) : ST_OK;
     k->env.cancel = k->limits.cancel;
     k->env.deadline_mono_ns = k->limits.deadline_mono_ns;
     return st;
