@@ -37,6 +37,24 @@ enum status oversized_is_marked(struct txn *t, uint32_t table_id, struct arena *
     return st == ST_NOTFOUND ? ST_OK : st;
 }
 
+enum status oversized_is_marking(struct txn *t, uint32_t table_id, struct arena *mem, bool *out,
+                                 struct err *err)
+{
+    struct buf key = {0};
+    struct txn_write *writes;
+    size_t n = 0;
+    enum status st = ST_OK;
+
+    if (put_key(&key, t, table_id)) {
+        buf_put_u8(&key, 0); /* this is the next key */
+        TRY(txn_written(t, bytes_of(key.ptr, key.len - 1), buf_bytes(&key), mem, &writes, &n, err));
+    }
+    *out = n > 0 && !writes[0].deletes;
+out:
+    buf_fini(&key);
+    return st;
+}
+
 enum status oversized_forget(struct txn *t, uint32_t table_id, struct err *err)
 {
     struct buf key = {0};

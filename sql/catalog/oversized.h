@@ -13,6 +13,9 @@
 enum status oversized_mark(struct txn *t, uint32_t table_id, struct err *err) MRD_CHECKED;
 enum status oversized_is_marked(struct txn *t, uint32_t table_id, struct arena *mem, bool *out,
                                 struct err *err) MRD_CHECKED;
+/* Tells whether the transaction itself has marked the table. Others do not see that yet. */
+enum status oversized_is_marking(struct txn *t, uint32_t table_id, struct arena *mem, bool *out,
+                                 struct err *err) MRD_CHECKED;
 enum status oversized_forget(struct txn *t, uint32_t table_id, struct err *err) MRD_CHECKED;
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "sql/catalog/compatible.h"
+#include "sql/catalog/oversized.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/exec/exec_write.h"
 #include "sql/limits.h"
@@ -390,11 +391,28 @@ out:
     return st;
 }
 
+/* ADD COLUMN gives no default to an oversized row, but has not seen those of this transaction. */
+static enum status check_oversized(struct table_work *j, struct err *err)
+{
+    bool has_new_default = false, is_marking = false;
+    enum status st = ST_OK;
+
+    for (const struct column *c = j->is->columns; c < j->is->columns + j->is->n_columns; c++)
+        has_new_default |= c->missing != NULL && table_find_column(j->was, c->id) == NULL;
+    if (has_new_default)
+        TRY(oversized_is_marking(j->w.txn, j->is->id, &j->mem, &is_marking, err));
+    if (is_marking)
+        return conflict(j, "the transaction wrote a row that is too large for a new default", err);
+out:
+    return st;
+}
+
 /* All old entries go before the first new one comes, because rows may have swapped unique keys. */
 static enum status update_rows(struct table_work *j, struct err *err)
 {
     enum status st;
 
+    TRY(check_oversized(j, err));
     TRY(leave_abandoned_indexes(j, err));
     TRY(find_writes(j, err));
     for (size_t at = 0; at < j->n_writes; arena_reset(&j->row_mem))
