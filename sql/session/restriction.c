@@ -105,6 +105,10 @@ enum status restriction_check_statement(const struct session *s, const struct st
 
 bool restriction_hides(const struct session *s, const struct portal *p)
 {
+    const uint64_t n_hidden = s->routines.frame != NULL ? s->routines.frame->n_hidden_portals : 0;
+
+    if (n_hidden > 0 && p->made <= n_hidden)
+        return true;
     return s->routines.restriction != NULL && p->made <= s->routines.restriction->n_made_portals;
 }
 

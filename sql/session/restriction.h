@@ -36,6 +36,10 @@ enum status restriction_end(struct session *s, enum status st, struct err *err) 
 /* session_lock.c: releases the advisory locks of the innermost one. */
 void session_unlock_restricted(struct session *s);
 
+/* Returns whether the cursor is another role's: it was opened outside the operation, or before
+ * routine_separate_cursors(). */
+bool restriction_hides(const struct session *s, const struct portal *p);
+
 /* The following do nothing outside a restricted operation. */
 
 /* Call it before a setting gets this value. Fails like settings_set(). */
@@ -44,8 +48,6 @@ enum status restriction_save_setting(struct session *s, const char *name, const 
 /* Refuses a statement whose effect would stay in the session. */
 enum status restriction_check_statement(const struct session *s, const struct stmt *stmt,
                                         struct err *err) MRD_CHECKED;
-/* Returns whether the cursor was opened outside the operation, and so by another role. */
-bool restriction_hides(const struct session *s, const struct portal *p);
 /* Refuses a schema change of temporary objects. */
 enum status restriction_check_temp(const struct session *s, struct err *err) MRD_CHECKED;
 

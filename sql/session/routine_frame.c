@@ -2,6 +2,7 @@
 #include "sql/session/routine_frame.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "sql/bind/routine.h"
@@ -46,6 +47,12 @@ void routine_resume_role(struct session *s, const struct routine_frame *frame)
     session_know_roles(s);
 }
 
+void routine_separate_cursors(struct session *s)
+{
+    s->routines.frame->n_hidden_portals = s->n_made_portals;
+    s->routines.frame->has_own_portals = true;
+}
+
 /* A read of the past must not revive code that runs with another role's privileges. */
 static enum status check_unchanged(const struct session *s, const struct object *then,
                                    struct err *err)
@@ -79,9 +86,13 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
         /* As in PostgreSQL, the role that the body runs as must be allowed to make the setting. */
         if (!s->env.user->superuser && settings_is_restricted(f->settings[i].name))
             return settings_deny(f->settings[i].name, err);
+        /* An owner must not make another role's statement count as the load of a dump. */
+        if (s->env.user->on_behalf != NULL &&
+            strcasecmp(f->settings[i].name, "check_function_bodies") == 0)
+            continue;
         TRY(restriction_save_setting(s, f->settings[i].name, f->settings[i].value, err));
         TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
-                              &frame->overrides[i], err));
+                              &frame->overrides[frame->n_overrides], err));
         frame->n_overrides++;
     }
 out:
@@ -107,6 +118,10 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
                                     .watch_mark = subscriber_mark(s->subscriber)};
     routine_mark_attempt(s);
     s->routines.frame = frame;
+    if (s->env.user->role != s->who.shown.role) /* a table's owner acts */
+        routine_separate_cursors(s);
+    else if (frame->outer != NULL)
+        frame->n_hidden_portals = frame->outer->n_hidden_portals;
     s->pool.running = NULL;
     s->feed = NULL;
     /* Its statements share the transaction, as those of one query string do. */
@@ -125,6 +140,8 @@ void routine_leave(struct session *s, enum status st)
     struct routine_frame *frame = s->routines.frame;
     bool kept = s->batch.kept;
 
+    if (frame->has_own_portals && s->n_made_portals > frame->n_hidden_portals)
+        session_end_portals(s, frame->n_hidden_portals);
     while (frame->n_overrides > 0)
         settings_end_override(s->settings, &frame->overrides[--frame->n_overrides], st == ST_OK);
     free(frame->overrides);

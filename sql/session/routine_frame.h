@@ -15,7 +15,9 @@ struct routine_frame {
     uint64_t view;            /* the buffer view that its statements use */
     /* Where the rows of its running statement go, if that can start again; otherwise NULL. */
     const struct pl_sink *attempt;
-    uint64_t write_mark; /* txn_write_mark() before that statement */
+    uint64_t write_mark;       /* txn_write_mark() before that statement */
+    uint64_t n_hidden_portals; /* those up to this number are another role's */
+    bool has_own_portals;      /* it has set that number, and ends the later ones */
 
     /* What the session had before, and gets back. */
     struct run *running;
@@ -44,6 +46,9 @@ void routine_leave(struct session *s, enum status st);
  * not have been entered. */
 void routine_assume_role(struct session *s, struct routine_frame *frame, uint32_t role);
 void routine_resume_role(struct session *s, const struct routine_frame *frame);
+/* For the innermost routine, if it runs as another role than the one whose statement led to it. A
+ * cursor's query runs as whoever fetches, so neither may reach the cursors of the other. */
+void routine_separate_cursors(struct session *s);
 /* Returns the session's interpreter. */
 struct pl_cache *routine_cache(struct session *s);
 

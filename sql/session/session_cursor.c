@@ -394,7 +394,7 @@ enum status session_close_cursor(struct session *s, const char *name, struct err
                        "cannot drop active portal \"%s\"", name);
     for (struct portal *next; p != NULL; p = next) {
         next = name == NULL ? p->next : NULL;
-        if (p == s->running || p->active || p->pinned)
+        if (p == s->running || p->active || p->pinned || restriction_hides(s, p))
             continue;
         note_cursor_changed(s, p);
         portal_close(s, p);

@@ -7,6 +7,7 @@
 #include "sql/bind/portable.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/names.h"
+#include "sql/expr/author.h"
 #include "sql/limits.h"
 #include "sql/parse/ast_explain.h"
 #include "sql/session/current_of.h"
@@ -501,17 +502,20 @@ static bool is_outdated(const struct session *s, const struct prepared *p)
 }
 
 /* The binder guards a plan by why its role runs it (expr/author.h, bind/stored_names.h). */
-static uint8_t guards_of(const struct func_user *user)
+static uint8_t guards_of(const struct func_env *env)
 {
+    const struct func_user *user = env->user;
+    const bool borrows = user->on_behalf != NULL && acting_lender(env) != 0;
+
     return (uint8_t)(user->is_job | (user->stored_author != 0) << 1 |
-                     (user->on_behalf != NULL) << 2);
+                     (user->on_behalf != NULL) << 2 | borrows << 3);
 }
 
 bool prepared_is_current(const struct session *s, const struct prepared *p,
                          const struct catalog *catalog)
 {
     return p->planned && p->past == NULL && stmt_cursor(p->stmt) == NULL &&
-           p->catalog->from == catalog->from && p->guards == guards_of(s->env.user) &&
+           p->catalog->from == catalog->from && p->guards == guards_of(&s->env) &&
            p->settings_version == settings_plan_version(s->settings) && !is_outdated(s, p) &&
            p->rights_from == s->who.by->from && p->dropped_since == s->who.dropped.since;
 }
@@ -596,7 +600,7 @@ static enum status make_plan(struct session *s, struct prepared *p, struct catal
     prepared_list_tables(p);
     TRY(check_columns(p, err));
     p->settings_version = settings_plan_version(s->settings);
-    p->guards = guards_of(s->env.user);
+    p->guards = guards_of(&s->env);
     p->rights_from = s->who.by->from;
     p->dropped_since = s->who.dropped.since;
     p->audited = NULL;

@@ -253,9 +253,27 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t, s
     return st;
 }
 
-static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix,
-                       const char *ignored)
+/* An ordinary owner's defaults must not make a superuser's load fail or lose its residencies, nor
+ * make another role's session count as a load. `role` is NULL for a client that is trusted without
+ * one. */
+static bool ignores_default(const struct catalog *c, const struct object *database,
+                            const struct object *role, const char *name)
 {
+    const bool is_superuser = role == NULL || roles_is_superuser(c, role->id);
+
+    if (database == NULL || database->owner == 0 || roles_is_superuser(c, database->owner))
+        return false;
+    if (strcasecmp(name, "check_function_bodies") == 0)
+        return is_superuser || !roles_has_rights_of(c, role->id, database->owner);
+    return is_superuser && strcasecmp(name, "include_placement") == 0;
+}
+
+static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix,
+                       const struct object *role)
+{
+    const struct object *database = of == s->database && strcmp(prefix, SETTING_PLAIN) == 0
+                                        ? catalog_object_by_id(c, of)
+                                        : NULL;
     /* The owner of a database must not disturb a dump or a drill, yet its checks need their zone. */
     bool is_guarded =
         s->is_operators_dump && of == s->database && strcmp(prefix, SETTING_PLAIN) == 0;
@@ -276,7 +294,7 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
             continue;
         if (s->replication && of == s->database && strcasecmp(o->name + n, "role") == 0)
             continue; /* the database's owner could take the right to replicate away with it */
-        if (ignored != NULL && strcasecmp(o->name + n, ignored) == 0)
+        if (ignores_default(c, database, role, o->name + n))
             continue;
         if (is_guarded && !setting_affects_values(o->name + n))
             continue;
@@ -296,17 +314,6 @@ static bool is_operators_dump(const struct session *s, const struct catalog *c,
             same_text(application_name, "meridian backup drill")) &&
            (s->env.user->superuser || (s->who.login == 0 && role == NULL) /* it is trusted */ ||
             (role != NULL && roles_has_rights_of(c, role->id, ROLES_READ_ALL_DATA_ID)));
-}
-
-/* An ordinary owner must not make a superuser's load fail or lose its residencies. `role` is NULL
- * for a client that is trusted without one. */
-static const char *ignored_default(const struct catalog *c, const struct object *database,
-                                   const struct object *role)
-{
-    return database != NULL && database->owner != 0 && !roles_is_superuser(c, database->owner) &&
-                   (role == NULL || roles_is_superuser(c, role->id))
-               ? "include_placement"
-               : NULL;
 }
 
 /* No cast reads an offset of 16 hours or more, so a dump in such a zone could not be loaded. */
@@ -331,13 +338,13 @@ void session_begin_settings(struct session *s, const char *application_name)
     if (database != NULL && database->stores_bytes)
         settings_tell_byte_database(s->settings);
     if (c != NULL) {
-        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL, NULL);
+        begin_with(s, c, CATALOG_THE_DATABASE, SETTING_FOR_ALL, role);
         s->is_operators_dump = is_operators_dump(s, c, role, application_name);
-        begin_with(s, c, s->database, SETTING_PLAIN, ignored_default(c, database, role));
+        begin_with(s, c, s->database, SETTING_PLAIN, role);
     }
     if (role != NULL) {
-        begin_with(s, c, role->id, SETTING_PLAIN, NULL);
-        begin_with(s, c, role->id, role_setting_prefix(s->database, here), NULL);
+        begin_with(s, c, role->id, SETTING_PLAIN, role);
+        begin_with(s, c, role->id, role_setting_prefix(s->database, here), role);
     }
     if (same_text(application_name, "pg_dump"))
         keep_dump_loadable(s);

@@ -77,6 +77,8 @@ static enum status fire(struct session *s, const struct trigger_call *call, stru
         routine_assume_role(s, &as_role, role_of_call(s, call, function));
     s->env.trigger_depth++;
     st = routine_enter(s, &frame, function, call->caller, err);
+    if (as_role.changed_role)
+        routine_separate_cursors(s);
     if (st == ST_OK) {
         struct routine_author author;
 
