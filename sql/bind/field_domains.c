@@ -113,8 +113,10 @@ static void omit_known_domains(struct binder *b, const struct bx *source, struct
     const struct shape *shape = source != NULL ? shape_of(b, source) : NULL;
 
     if (shape == NULL || shape->n != n || source->kind != BX_FUNC ||
-        !func_makes_row(source->func.func) || source->type != TYPE_RECORD)
+        !func_makes_row(source->func.func))
         return;
+    if (source->type != TYPE_RECORD && source->func.args[1]->konst.null)
+        return; /* only a relation's whole row surely has the domains of its type */
     for (size_t i = 0; i < n; i++) {
         if (shape->fields[i].value.type != io[i].type)
             return; /* the fields of a partition's row may then be matched by name */
