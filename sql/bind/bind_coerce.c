@@ -7,6 +7,7 @@
 #include "sql/bind/collated.h"
 #include "sql/bind/index_names.h"
 #include "sql/bind/named.h"
+#include "sql/bind/partition_cast.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/names.h"
@@ -422,6 +423,8 @@ enum status coerce(struct binder *b, struct bx *e, enum sql_type to, enum cast_c
     }
     if (e->type == TYPE_UNKNOWN && e->kind == BX_CONST)
         return input_literal(b, e, to, -1, out, err);
+    if (partition_casts_to(b, e->type, to))
+        return partition_cast(b, e, to, context, out, err);
     cast = cast_of(e, to, context);
     if (cast == NULL && context == CAST_EXPLICIT && type_is_array(to) &&
         cast_find(type_array_behind(e->type), to, context) != NULL) {
@@ -502,7 +505,8 @@ enum status coerce_column(struct binder *b, struct bx *e, const struct column *c
     enum sql_type from = e->type;
     enum status st;
 
-    if (from != TYPE_UNKNOWN && from != c->type && cast_of(e, c->type, CAST_ASSIGNMENT) == NULL) {
+    if (from != TYPE_UNKNOWN && from != c->type && cast_of(e, c->type, CAST_ASSIGNMENT) == NULL &&
+        !partition_casts_to(b, from, c->type)) {
         st = err_set(err, ST_REJECT, SQLSTATE_DATATYPE_MISMATCH,
                      "column \"%s\" is of type %s but expression is of type %s", c->name,
                      type_called(column_declared_type(c)).s, type_called(from).s);

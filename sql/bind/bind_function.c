@@ -5,6 +5,7 @@
 #include "sql/bind/aggregate.h"
 #include "sql/bind/bind_int.h"
 #include "sql/bind/parameter_default.h"
+#include "sql/bind/partition_cast.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/shown_calls.h"
 #include "sql/bind/staged_overloads.h"
@@ -374,6 +375,8 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     st = func_choose(&among, c->types, c->n, &chosen, err);
     if (st != ST_OK && retype_addresses(c->args, c->n, c->types))
         st = func_choose(&among, c->types, c->n, &chosen, err);
+    if (st != ST_OK && partition_choose_function(c->b, &among, c->types, c->n, &chosen))
+        st = ST_OK;
     TRY(st);
     chosen = prefer_plain_types(c, among, chosen);
     if (chosen->id != 0 && candidate_of(chosen)->ambiguous)

@@ -4,9 +4,11 @@
 #include "sql/bind/field_domains.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/partition_row.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
 #include "sql/types/composite.h"
+#include "sql/types/record_origin.h"
 
 /* Making records */
 
@@ -179,6 +181,7 @@ enum status bx_declare_cast(struct binder *b, struct bx **io, struct err *err)
         (*io)->kind == BX_CAST && (*io)->type == TYPE_RECORD ? (*io)->cast.arg : NULL;
     struct bx *call;
     int32_t number;
+    bool is_reordered;
     enum status st = ST_OK;
 
     if (b->opts->as_written || value == NULL || !type_is_composite(value->type) ||
@@ -186,11 +189,14 @@ enum status bx_declare_cast(struct binder *b, struct bx **io, struct err *err)
         return ST_OK;
     TRY(shape_of_relation(b, catalog_object_by_id(b->opts->catalog, type_user_id(value->type)),
                           &number, err));
-    if (number == (*io)->typmod)
+    is_reordered = partition_is_reordered(b->opts->catalog, type_user_id(value->type));
+    if (number == (*io)->typmod && !is_reordered)
         return ST_OK;
     call = call_of(b, &func_declare_fields, value->type, 2, value->pos);
     call->func.args[0] = value;
     call->func.args[1] = bx_const(b, shape_at(b, number)->record, value->pos);
+    if (is_reordered)
+        record_mark_reordered(&call->func.args[1]->konst, b->mem);
     *io = ARENA_COPY(b->mem, *io, 1, 0);
     (*io)->cast.arg = call;
     (*io)->typmod = number;
@@ -224,29 +230,22 @@ static bool fits_partition(const struct catalog *c, uint32_t table, const struct
 
 static bool is_partitions_row(struct binder *b, const struct bx *row, uint32_t table)
 {
-    const struct catalog *c = b->opts->catalog;
-    const struct shape *shape = shape_of(b, row);
-    const struct table *t = catalog_table_by_id(c, shape->partition);
-
-    /* A record variable forgets the types of its value and of the rows in it, so only the fields
-     * tell. PostgreSQL refuses to cast one that holds an anonymous record. */
-    while (row->kind == BX_FUNC && row->func.func == &func_field)
-        row = row->func.args[0];
-    if (shape->partition == 0)
-        return row->kind == BX_PARAM && fits_partition(c, table, shape);
-    while (t != NULL && t->id != table)
-        t = partition_parent(c, t);
-    return t != NULL;
+    return partition_is_below(b->opts->catalog, shape_of(b, row)->partition, table);
 }
 
-/* Without a shape, only the names in the value tell. PostgreSQL refuses to cast other records. */
+/* A record forgets its type in a variable or an array, so only its value can tell. PostgreSQL casts
+ * no anonymous record but the whole row of a query, and that by position. */
 static bool may_be_partitions_row(struct binder *b, const struct bx *row, enum sql_type to)
 {
-    const struct table *t = type_is_composite(to) && shape_of(b, row) == NULL
-                                ? catalog_table_by_id(b->opts->catalog, type_user_id(to))
-                                : NULL;
+    const struct shape *shape = shape_of(b, row);
+    const struct table *t =
+        type_is_composite(to) ? catalog_table_by_id(b->opts->catalog, type_user_id(to)) : NULL;
 
-    return t != NULL && t->partitioning != NULL;
+    if (t == NULL || t->partitioning == NULL)
+        return false;
+    return shape == NULL ||
+           (!(row->kind == BX_FUNC && func_makes_row(row->func.func)) && !has_columns(t, shape) &&
+            fits_partition(b->opts->catalog, t->id, shape));
 }
 
 /* A partition may have its table's columns in another order. Returns the fields of its row in the
@@ -494,6 +493,8 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         name_row(*out, names_row_type_number(r->object));
     }
     shape_note_partition(b, *out, r != NULL ? r->table : NULL);
+    if (partition_is_reordered(b->opts->catalog, shape_of(b, *out)->partition))
+        record_mark_reordered(&(*out)->func.args[0]->konst, b->mem);
     (*out)->func.args[1] = text_const(b, bytes_str(first->table), pos);
     own->shape = (*out)->typmod;
     own->next = b->field_names;

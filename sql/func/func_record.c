@@ -2,10 +2,12 @@
 
 #include "sql/func/func_int.h"
 #include "sql/types/composite.h"
+#include "sql/types/record_origin.h"
 
 static enum status make_row(FUNC_ARGS)
 {
     struct record_field *fields = record_fields(&args[0], mem, &n);
+    enum status st;
 
     for (size_t i = 0; i < n; i++) {
         enum sql_type type = fields[i].value.type; /* a literal without a type is a text by now */
@@ -13,7 +15,10 @@ static enum status make_row(FUNC_ARGS)
         fields[i].value = args[ROW_FIRST_VALUE + i];
         fields[i].value.type = type;
     }
-    return composite_make(args[0].type, fields, n, env, mem, out, err);
+    st = composite_make(args[0].type, fields, n, env, mem, out, err);
+    if (st == ST_OK && record_is_reordered(&args[0]))
+        record_mark_reordered(out, mem);
+    return st;
 }
 
 static enum status make_row_or_null(FUNC_ARGS)
@@ -30,6 +35,7 @@ static enum status declare_fields(FUNC_ARGS)
 {
     struct record_field *fields, declared;
     struct record_iter it;
+    enum status st;
 
     *out = args[0];
     if (args[0].null)
@@ -40,7 +46,10 @@ static enum status declare_fields(FUNC_ARGS)
         return ST_OK;
     for (size_t i = 0; record_next(&it, mem, &declared); i++)
         fields[i].decl = declared.decl;
-    return composite_make(args[0].type, fields, n, env, mem, out, err);
+    st = composite_make(args[0].type, fields, n, env, mem, out, err);
+    if (st == ST_OK && record_is_reordered(&args[1]))
+        record_mark_reordered(out, mem);
+    return st;
 }
 
 static enum status other_row(struct err *err)

@@ -2,10 +2,12 @@
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/partition_row.h"
 #include "sql/limits.h"
 #include "sql/parse/collation.h"
 #include "sql/plpgsql/interpreter.h"
 #include "sql/types/array.h"
+#include "sql/types/record_origin.h"
 
 /* `actual` replaces a polymorphic type. */
 static struct pl_type type_in_call(const struct function_type *t, enum sql_type actual)
@@ -118,6 +120,10 @@ static enum status pass_trigger(struct pl_frame *f, const struct trigger_call *c
     frame_set_type(f, first, row);
     frame_set_type(f, first + 1, row);
     memcpy(&f->values[first], values, sizeof values);
+    if (partition_is_reordered(call->catalog, relation->id)) {
+        record_mark_reordered(&f->values[first], f->mem);
+        record_mark_reordered(&f->values[first + 1], f->mem);
+    }
     return pass_trigger_arguments(f, t, &f->values[first + sizeof values / sizeof values[0]], err);
 }
 

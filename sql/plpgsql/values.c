@@ -5,12 +5,14 @@
 #include "sql/bind/declared.h"
 #include "sql/bind/load_usage.h"
 #include "sql/catalog/collations.h"
+#include "sql/catalog/partition_row.h"
 #include "sql/catalog/row_type.h"
 #include "sql/expr/routine_call.h"
 #include "sql/limits.h"
 #include "sql/parse/collation.h"
 #include "sql/plpgsql/interpreter.h"
 #include "sql/types/array.h"
+#include "sql/types/record_origin.h"
 
 enum { COMPACT_SLACK = 16 * 1024 };
 
@@ -172,12 +174,17 @@ static bool declare_fields(struct pl_frame *f, uint32_t relation, struct record_
 /* A composite value that loses its type must take along what that says about its fields. */
 static enum status make_anonymous(struct pl_frame *f, struct datum *io, struct err *err)
 {
+    const uint32_t relation = type_user_id(io->type);
     size_t n;
     struct record_field *fields = record_fields(io, f->scratch, &n);
+    enum status st = ST_OK;
 
-    if (!declare_fields(f, type_user_id(io->type), fields, n))
-        return ST_OK;
-    return record_make(fields, n, f->host->env, f->scratch, io, err);
+    if (declare_fields(f, relation, fields, n))
+        TRY(record_make(fields, n, f->host->env, f->scratch, io, err));
+    if (partition_is_reordered(f->host->catalog(f->host->arg), relation))
+        record_mark_reordered(io, f->scratch);
+out:
+    return st;
 }
 
 enum status frame_convert(struct pl_frame *f, const struct named_type *to, struct datum *io,
@@ -460,8 +467,12 @@ static inline enum status store_value(struct pl_frame *f, unsigned slot, const s
 enum status frame_store(struct pl_frame *f, unsigned slot, const struct datum *value,
                         struct err *err)
 {
+    const struct pl_type *type = &f->slots[slot].type;
     enum status st = store_value(f, slot, value, err);
 
+    if (st == ST_OK && type->base.type == TYPE_RECORD && type->rows_of != 0 &&
+        partition_is_reordered(f->host->catalog(f->host->arg), type->rows_of))
+        record_mark_reordered(&f->values[slot], f->values_mem);
     if (st == ST_OK && has_loose_fields(&f->slots[slot]))
         f->slots[slot].signature = hash_fields(&f->values[slot], f->scratch);
     return st;

@@ -1,6 +1,7 @@
 #include "sql/types/composite.h"
 
 #include "sql/types/cast_int.h"
+#include "sql/types/record_origin.h"
 #include "sql/types/type_enum.h"
 
 enum status composite_fields(enum sql_type type, const struct func_env *env, struct arena *mem,
@@ -218,6 +219,7 @@ static enum status cast_by_name(CAST_ARGS)
     const struct record_field *given = record_fields(in, mem, &n_given);
     struct record_place place;
     struct datum row;
+    bool moves = false;
     enum status st = ST_OK;
 
     TRY(composite_fields(out->type, env, mem, &wanted, &n, err));
@@ -226,7 +228,10 @@ static enum status cast_by_name(CAST_ARGS)
         if (n != n_given || !record_find_field(in, wanted[i].name, &place))
             return cast_to_composite(env, in, mem, out, err);
         ordered[i] = given[place.number];
+        moves |= place.number != i;
     }
+    if (moves && !record_is_reordered(in))
+        return composite_cannot_cast(out->type, "Input has the columns in another order.", err);
     TRY(record_make(ordered, n, env, mem, &row, err));
     TRY(cast_to_composite(env, &row, mem, out, err));
 out:

@@ -9,11 +9,13 @@
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/composite.h"
+#include "sql/types/record_origin.h"
 #include "sql/types/type_ops.h"
 
 enum {
     RECORD_FORMAT = 1,
     DEPTH_AT = 1,
+    REORDERED = 1 << 30,       /* is added to the number of fields: see record_origin.h */
     SMALL_RECORD_BYTES = 1024, /* such a record is encoded on the stack */
     /* Exceeds the four varints of a field, a fixed-size value and what buf_reserve() asks for. */
     FIELD_OVERHEAD_MAX = 58
@@ -130,7 +132,29 @@ void record_open(const struct datum *record, struct record_iter *out)
     ASSERT(type_is_row(record->type) && !record->null);
     *out = (struct record_iter){.rest = rd_of(record->s)};
     (void)rd_raw(&out->rest, DEPTH_AT + 1);
-    out->n = (size_t)rd_varint(&out->rest);
+    out->n = (size_t)(rd_varint(&out->rest) & ~(uint64_t)REORDERED);
+}
+
+bool record_is_reordered(const struct datum *record)
+{
+    struct rd r = rd_of(record->s);
+
+    (void)rd_raw(&r, DEPTH_AT + 1);
+    return (rd_varint(&r) & REORDERED) != 0;
+}
+
+void record_mark_reordered(struct datum *io, struct arena *mem)
+{
+    struct record_iter it;
+    struct buf made = {0};
+
+    if (io->null || record_is_reordered(io))
+        return;
+    record_open(io, &it);
+    buf_put(&made, io->s.ptr, DEPTH_AT + 1);
+    buf_put_varint(&made, it.n | REORDERED);
+    buf_put(&made, it.rest.ptr, rd_left(&it.rest));
+    io->s = buf_finish_bytes(&made, mem);
 }
 
 bool record_next(struct record_iter *it, struct arena *mem, struct record_field *out)
@@ -213,9 +237,13 @@ enum status record_replace_field(const struct datum *record, const struct record
         record->s.len + field_size_max(field) > sizeof small) {
         size_t n;
         struct record_field *fields = record_fields(record, mem, &n);
+        const bool is_reordered = record_is_reordered(record);
 
         fields[place->number] = *field;
-        return record_make(fields, n, env, mem, out, err);
+        st = record_make(fields, n, env, mem, out, err);
+        if (st == ST_OK && is_reordered)
+            record_mark_reordered(out, mem);
+        return st;
     }
     buf_put(&made, place->before.ptr, place->before.len);
     array_put(&made, &field->value);
@@ -267,7 +295,7 @@ static bool is_sound(struct bytes in, unsigned depth_max, struct arena *mem)
 {
     struct rd r = rd_of(in);
     uint8_t format = rd_u8(&r), depth = rd_u8(&r);
-    uint64_t n = rd_varint(&r);
+    uint64_t n = rd_varint(&r) & ~(uint64_t)REORDERED;
     bool good = format == RECORD_FORMAT && depth > 0 && depth <= depth_max;
 
     for (; good && n > 0; n--) {
