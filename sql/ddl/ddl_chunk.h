@@ -52,6 +52,16 @@ struct chunk {
     int64_t until_mono; /* it stops reading rows soon after that; 0: no limit */
 };
 
+/* The caller has set txn, mem, guests, lender and limits. `settings` is the index's record
+ * (index_settings.h). chunk_fini() is due even after a failure. */
+enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
+                       const struct index *ix, const struct zone *zone, const char *settings,
+                       struct arena *mem, struct err *err) MRD_CHECKED;
+void chunk_fini(struct chunk *k);
+
+/* Locks up to n_max rows between two keys, and makes their entries. */
+enum status chunk_fill_rows(struct chunk *k, struct bytes start, struct bytes end, size_t n_max,
+                            struct err *err) MRD_CHECKED;
 /* Locks up to n_max rows from the key `from` on, and makes their entries. An empty key is the start
  * of the table. */
 enum status chunk_fill_from(struct chunk *k, struct job_slice *s, struct bytes from, size_t n_max,
