@@ -563,18 +563,28 @@ static enum status current_setting(FUNC_ARGS)
                                 (const char *)args[0].s.ptr);
 }
 
+/* A NULL value resets the setting. */
 static enum status set_config(FUNC_ARGS)
 {
-    const char *name = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
-    const char *value = arena_strndup(mem, (const char *)args[1].s.ptr, args[1].s.len);
-    enum status st = env->catalog == NULL ? err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                                    "settings cannot be accessed here")
-                                          : func_effects_check("change a setting", err);
+    const char *name, *value = NULL, *shown;
+    enum status st;
 
     (void)n;
-    if (st == ST_OK)
-        st = env->catalog->set(env->catalog->arg, name, value, args[2].b, err);
-    return st == ST_OK ? func_put_text(args[1].s, out) : st;
+    if (args[0].null)
+        return err_set(err, ST_REJECT, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                       "SET requires parameter name");
+    if (env->catalog == NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "settings cannot be accessed here");
+    name = arena_strndup(mem, (const char *)args[0].s.ptr, args[0].s.len);
+    if (!args[1].null)
+        value = arena_strndup(mem, (const char *)args[1].s.ptr, args[1].s.len);
+    TRY(func_effects_check("change a setting", err));
+    TRY(env->catalog->set(env->catalog->arg, name, value, !args[2].null && args[2].b, err));
+    shown = env->catalog->setting(env->catalog->arg, name);
+    st = func_put_text(bytes_str(arena_strdup(mem, shown != NULL ? shown : "")), out);
+out:
+    return st;
 }
 
 #define F(fname, r, fn, ...)                                                                     \
@@ -690,6 +700,7 @@ static const struct func table[] = {
      .n_args = 3,
      .args = {TYPE_TEXT, TYPE_TEXT, TYPE_BOOL},
      .result = TYPE_TEXT,
+     .lax = true,
      .volatility = FUNC_VOLATILE,
      .call = set_config},
     {.name = "format_type",

@@ -525,15 +525,33 @@ static void each_setting(void *arg,
     settings_each(s->settings, visit_setting, &(struct setting_visit){s, fn, fn_arg});
 }
 
+/* A query is running, so its transaction can only stop writing. It keeps its isolation level, and
+ * refuses a stronger one. */
+static enum status follow_mode(struct session *s, const char *name, struct err *err)
+{
+    const char *mode = transaction_mode(s, name);
+    const char *wanted = settings_get(s->settings, name, NULL);
+
+    if (mode == NULL || strcasecmp(mode, wanted) == 0)
+        return ST_OK;
+    if (strcmp(wanted, "off") == 0 || isolation_of_name(wanted) > session_isolation(s))
+        return err_set(err, ST_REJECT, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                       "%s must be set before any query", name);
+    s->no_writes |= strcmp(wanted, "on") == 0;
+    return ST_OK;
+}
+
 static enum status set(void *arg, const char *name, const char *value, bool local, struct err *err)
 {
     struct session *s = arg;
+    enum status st;
 
     if (s->env.user->on_behalf != NULL) /* it would outlast the owner's part of the statement */
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "cannot set parameter \"%s\" while acting as the owner of a table", name);
     routine_mark_attempt(s);
-    return session_set_config(s, name, value, local, err);
+    st = session_set_config(s, name, value, local, err);
+    return st == ST_OK && value != NULL ? follow_mode(s, name, err) : st;
 }
 
 static bool builds_at_commit(void *arg, uint32_t table, uint32_t index)
