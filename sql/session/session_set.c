@@ -34,11 +34,10 @@ out:
 }
 
 /* SET transaction_read_only inside a block is SET TRANSACTION READ ONLY. */
-static enum status set_read_only(struct session *s, const char *value, struct err *err)
+static enum status follow_read_only(struct session *s, struct err *err)
 {
-    struct txn_modes m = {.access = strcasecmp(value, "on") == 0 || strcasecmp(value, "true") == 0
-                                        ? ACCESS_READ_ONLY
-                                        : ACCESS_READ_WRITE};
+    bool is_on = same_text(settings_get(s->settings, "transaction_read_only", NULL), "on");
+    struct txn_modes m = {.access = is_on ? ACCESS_READ_ONLY : ACCESS_READ_WRITE};
 
     return session_set_modes(s, &m, err);
 }
@@ -198,8 +197,6 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
     switch (t->set) {
     case SET_VALUE:
         value = deparse_setting(t->name, &t->values, &mem);
-        if (strcasecmp(t->name, "transaction_read_only") == 0 && session_in_block(s))
-            TRY(set_read_only(s, value, err));
         if (strcasecmp(t->name, "transaction_isolation") == 0)
             TRY(set_isolation(s, value, err));
         if (local && !session_in_block(s))
@@ -207,6 +204,8 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
                            "SET LOCAL can only be used in transaction blocks");
         TRY(session_set_value(s, t->name, value, local, err));
         session_warn_unheeded(s, t->name, value);
+        if (strcasecmp(t->name, "transaction_read_only") == 0 && session_in_block(s))
+            TRY(follow_read_only(s, err));
         if (strcasecmp(t->name, "check_function_bodies") == 0)
             TRY(prepare_for_load(s, local, err));
         break;
