@@ -480,6 +480,13 @@ static void note_new_names(const struct object *was, const struct object *o, str
     }
 }
 
+/* Nobody has looked for its name, whose row stands for that name in the session's database. */
+static bool is_schema_of_new_database(const struct catalog *base, const struct object *o)
+{
+    return o->kind == OBJECT_SCHEMA && o->schema >= CATALOG_FIRST_ID &&
+           catalog_object_by_id(base, o->schema) == NULL;
+}
+
 enum status catalog_writes_mean(const struct catalog *base, const struct catalog_writes *w,
                                 struct uses *changed, struct uses *around, struct err *err)
 {
@@ -498,7 +505,8 @@ enum status catalog_writes_mean(const struct catalog *base, const struct catalog
         arena_reset(&mem);
         TRY(object_decode(w->items[i].row, &mem, &o, err));
         changed->all |= !is_looked_up(&o, was == NULL);
-        note_new_names(was, &o, changed);
+        if (!is_schema_of_new_database(base, &o))
+            note_new_names(was, &o, changed);
         if (around != NULL) {
             uses_add(around, o.schema);
             uses_add(around, o.owner);

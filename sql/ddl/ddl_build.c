@@ -35,8 +35,8 @@
 #include "txn/core/lock.h"
 
 enum {
-    CHUNK_WAIT_MS = 25,            /* for a lock: writers of all its rows wait behind it */
-    ROWS_NOW = 20000 /* in a block */
+    CHUNK_WAIT_MS = 25, /* for a lock: writers of all its rows wait behind it */
+    ROWS_NOW = 20000    /* in a block */
 };
 
 static const char build_kind[] = TABLE_JOB_BUILD;

@@ -142,7 +142,7 @@ out:
 }
 
 enum status chunk_fill_rows(struct chunk *k, struct bytes start, struct bytes end, size_t n_max,
-                             struct err *err)
+                            struct err *err)
 {
     struct txn_scan_options o = {
         .start = start, .end = end, .lock = TXN_LOCK_SHARED, .limit = (uint64_t)n_max};
@@ -276,8 +276,8 @@ out:
 }
 
 enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
-                              const struct index *ix, const struct zone *zone, const char *settings,
-                              struct arena *mem, struct err *err)
+                       const struct index *ix, const struct zone *zone, const char *settings,
+                       struct arena *mem, struct err *err)
 {
     const struct table *narrow = narrow_to_index(t, ix, mem);
     bool computed = table_has_computed(narrow);

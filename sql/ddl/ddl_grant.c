@@ -198,7 +198,7 @@ static enum status check_grantable(struct change *c, const struct object *o, uns
         return rights_deny(o, err);
     if ((rights & grantable) == 0)
         ddl_notice(c->env, revoke ? SQLSTATE_PRIVILEGE_NOT_REVOKED : SQLSTATE_PRIVILEGE_NOT_GRANTED,
-                   "WARNING", "no privileges %s be %s for \"%s\"", revoke ? "could" : "were", verb,
+                   "WARNING", "no privileges %s %s for \"%s\"", revoke ? "could be" : "were", verb,
                    o->name);
     else
         ddl_notice(c->env, revoke ? SQLSTATE_PRIVILEGE_NOT_REVOKED : SQLSTATE_PRIVILEGE_NOT_GRANTED,
@@ -286,7 +286,9 @@ enum status ddl_change_rights(struct change *c, const struct grant_stmt *s, cons
     }
     TRY(check_grantable(c, &held, rights, grantable, s->act == GRANT_TAKE, err));
     rights &= grantable;
-    for (size_t i = 0; i < s->roles.n && rights != 0; i++) {
+    if (rights == 0) /* a write would lock an object of another role, even its database */
+        return ST_OK;
+    for (size_t i = 0; i < s->roles.n; i++) {
         const struct object *role = NULL;
         uint32_t grantee;
         struct acl_item *a;
