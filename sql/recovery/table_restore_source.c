@@ -395,11 +395,25 @@ out:
     return st;
 }
 
-/* A refusal says that the former cluster has nothing to offer. A passing fault does not, and must
- * not select an older backup. */
-static enum status unless_refused(enum status st, const struct err *why, struct err *err)
+/* An owner is refused the former cluster's newest backup, but not those from before it failed. */
+static bool lacks_backup(const struct err *why)
 {
-    if (st == ST_OK || st == ST_REJECT)
+    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0;
+}
+
+/* A folder of this cluster that has no newest time to restore has lost its full backup. */
+static bool is_absent(const struct restore_spec *tried, const struct err *why)
+{
+    return lacks_backup(why) || (strcmp(why->sqlstate, SQLSTATE_INVALID_PARAMETER_VALUE) == 0 &&
+                                 (tried->ts != BACKUP_NEWEST || !tried->same_cluster));
+}
+
+/* Only the lack of a backup may select another source. Damage and passing faults must not. */
+static enum status unless_absent(const struct restore_spec *tried, enum status st,
+                                 const struct err *why, struct err *err)
+{
+    if (st == ST_OK || (st == ST_REJECT && is_absent(tried, why)))
         return ST_OK;
     *err = *why;
     return st;
@@ -423,7 +437,10 @@ static enum status open_former(struct planning *p, const char *former, tstamp ts
     *out = FORMER_LACKS_TIME;
     st = open_backups(p, former, &why);
     if (st != ST_OK) {
-        st = unless_refused(st, &why, err);
+        st = unless_absent(&p->request, st, &why, err);
+        if (st == ST_REJECT && own != NULL)
+            (void)err_hint(err, "To use this cluster's backups instead, add WITH (cluster = '%s').",
+                           request.cluster_id);
     } else {
         st = since != 0 ? primary_since(p, &former_since, err) : ST_OK;
         *out = st == ST_OK && former_since >= since ? FORMER_IS_TAKEN : FORMER_WAS_NOT_PRIMARY;
@@ -464,16 +481,10 @@ static enum status find_last_shared_time(struct planning *p, const struct restor
     folder.cluster_id = p->request.cluster_id;
     if (st == ST_OK)
         st = backup_last_time(&folder, own->restored_to, &p->mem, &last, &why);
+    st = unless_absent(&p->request, st, &why, err);
     p->request = request;
     *out = last > after ? last : own->restored_to;
-    return unless_refused(st, &why, err);
-}
-
-/* An owner is refused the former cluster's newest backup, but not those from before it failed. */
-static bool lacks_backup(const struct err *why)
-{
-    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 ||
-           strcmp(why->sqlstate, SQLSTATE_INSUFFICIENT_PRIVILEGE) == 0;
+    return st;
 }
 
 /* After a switch back, this cluster's own backups from before its rejoin may hold a branch that was
@@ -579,10 +590,16 @@ static enum status prefer_own_database(struct planning *p, const struct restore_
         restore_source_close(other);
         return ST_OK;
     }
+    st = unless_absent(&p->request, st, &why, err);
+    if (st == ST_REJECT && database_folder_id(chosen.cluster_id) != 0)
+        (void)err_hint(err,
+                       "To use the backups of another database that had this name, add WITH "
+                       "(cluster = '%s').",
+                       chosen.cluster_id);
     restore_source_close(p->source);
     p->source = other;
     p->request = chosen;
-    return unless_refused(st, &why, err);
+    return st;
 }
 
 static bool is_of_ancestry(const struct planning *p)
@@ -599,15 +616,17 @@ static bool is_of_ancestry(const struct planning *p)
 static void warn_of_namesake(const struct planning *p)
 {
     const uint32_t id = p->request.source_database;
-    const struct object *today =
-        p->request.same_cluster && id != CATALOG_THE_DATABASE && !is_of_ancestry(p)
-            ? catalog_object_by_id(p->now, id)
-            : NULL;
+    const struct object *today = catalog_object_by_id(p->now, id);
 
+    if (!p->request.same_cluster || id == CATALOG_THE_DATABASE || is_of_ancestry(p))
+        return;
     if (today != NULL)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING",
                        "the source is another database, which had this name and is \"%s\" today",
                        today->name);
+    else if (!p->t->from_history)
+        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                       "the source is another database, which had this name and has been dropped");
 }
 
 static enum status refuse_missing_database(const struct planning *p, struct err *err)
