@@ -149,8 +149,7 @@ static bool is_regclass(const struct column *k)
     return k->type == TYPE_REGCLASS || k->type == type_array_of(TYPE_REGCLASS);
 }
 
-/* May the load of a dump have stored the OID of one of its indexes, which TRUNCATE would change? */
-static bool may_have_named_index(const struct change *change, const struct table *t)
+bool ddl_load_may_name_index(const struct change *change, const struct table *t)
 {
     const struct catalog *c = change->catalog;
 
@@ -180,7 +179,7 @@ enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *ou
     *out = false;
     if (ddl_checks_bodies(c) ||
         !((k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
-          ddl_may_load_protected(c, t) || may_have_named_index(c, t)))
+          ddl_may_load_protected(c, t) || ddl_load_may_name_index(c, t)))
         return ST_OK;
     row_put_range(&start, &end, t, &t->indexes[0]);
     o.start = buf_bytes(&start);

@@ -8,6 +8,8 @@
 
 #include "sql/ddl/ddl_int.h"
 
+/* May the load of a dump have stored the OID of one of its indexes, which new ids would change? */
+bool ddl_load_may_name_index(const struct change *change, const struct table *t);
 /* pg_restore -j truncates each new table before it loads it, when the table's children may have
  * their rows already. Sets *out for an empty table of a family that is being restored, and for an
  * empty table that is protected or whose indexes the rows of others may name. */

@@ -6,6 +6,9 @@
 
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/kept.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/placement.h"
+#include "sql/ddl/ddl_interleave.h"
 
 static bool rows_follow(const struct table_options *options)
 {
@@ -66,27 +69,57 @@ static bool rows_fit(const struct table *t, const struct ddl_rows *rows)
     return fit;
 }
 
+/* A dump loads rows before it refreshes the view. They can name an index that it has created early,
+ * for a definition or a placement policy. The view is empty, so it needs no new ids. */
+static bool keeps_index_ids(const struct change *c, const struct table *t)
+{
+    bool is_early = false;
+
+    if (!t->unpopulated || ddl_checks_bodies(c) || !ddl_load_may_name_index(c, t))
+        return false;
+    for (size_t i = 0; i < t->n_indexes; i++) {
+        if (t->indexes[i].state != INDEX_PUBLIC)
+            return false;
+        is_early |=
+            i > 0 &&
+            place_own(c->catalog, &(struct place){.table = t, .index = &t->indexes[i]}) != NULL;
+    }
+    for (const struct ref_link *l = refs_to(c->catalog, t->id); l != NULL; l = l->next)
+        is_early |= ref_index(c->catalog, l->from, l->ref) != NULL;
+    return is_early;
+}
+
+static enum status renew_index_ids(struct change *c, const struct table *was, struct table *copy,
+                                   struct err *err)
+{
+    struct index *indexes = (struct index *)(uintptr_t)copy->indexes; /* our own copy */
+    uint32_t id;
+    enum status st;
+
+    TRY(ddl_absorb_builds(c, copy, err));
+    for (size_t i = 0; i < was->n_indexes; i++)
+        TRY(ddl_forget(c, was, was->indexes[i].id, err));
+    TRY(ddl_take_index_ids(c, copy, copy->n_indexes, &id, err));
+    for (size_t i = 0; i < copy->n_indexes; i++)
+        indexes[i].id = id++;
+out:
+    return st;
+}
+
 enum status ddl_refresh_matview(struct change *c, const void *stmt, struct err *err)
 {
     const struct create_as_stmt *s = stmt;
     const struct object *o = ddl_find(c, &s->name);
     struct table *t;
-    struct index *indexes;
-    uint32_t id;
     enum status st = ST_OK;
 
     if (o == NULL || !object_is_matview(o) || !rows_fit(o->table, c->env->rows))
         return changed_meanwhile(s->name.name, err);
     TRY(ddl_check_query_types(c, err));
     t = table_copy(c, o->table, 0);
-    indexes = (struct index *)(uintptr_t)t->indexes; /* table_copy() has copied them */
-    TRY(ddl_absorb_builds(c, t, err));
-    for (size_t i = 0; i < o->table->n_indexes; i++)
-        TRY(ddl_forget(c, o->table, o->table->indexes[i].id, err));
     c->truncates = s->no_data;
-    TRY(ddl_take_index_ids(c, t, t->n_indexes, &id, err));
-    for (size_t i = 0; i < t->n_indexes; i++)
-        indexes[i].id = id++;
+    if (!keeps_index_ids(c, o->table))
+        TRY(renew_index_ids(c, o->table, t, err));
     t->unpopulated = s->no_data;
     TRY(put_table(c, t, err));
     TRY(ddl_claim_all(c, err));
