@@ -132,6 +132,7 @@ static struct dumper dumper_of(const struct dump_options *o)
                            .current = arena_zalloc(o->mem, sizeof(struct object *)),
                            .postponed = arena_zalloc(o->mem, n * sizeof(bool *)),
                            .awaited = arena_zalloc(o->mem, n * sizeof(bool *)),
+                           .is_used_early = arena_zalloc(o->mem, n * sizeof(bool)),
                            .stands_in = arena_zalloc(o->mem, n * sizeof(bool)),
                            .late_indexes = arena_zalloc(o->mem, n * sizeof(uint64_t)),
                            .indexes = arena_zalloc(o->mem, n * sizeof(uint64_t))};

@@ -29,6 +29,7 @@ struct dumper {
     /* True for the columns of a table or composite type whose types cannot be created before it.
      * NULL if it never had any. */
     bool **awaited;
+    bool *is_used_early;    /* its row may be in use before its awaited columns get their types */
     bool *stands_in;        /* the function or view has yet to get its definition */
     uint64_t *indexes;      /* bit i: index i of the table has been printed */
     uint64_t *late_indexes; /* those of them that are DUMP_LATE_INDEX */
@@ -46,9 +47,10 @@ static inline bool dump_awaits_type(const struct dumper *d, const struct object 
 
 /* An awaited column keeps its place as one of type text. Where its type could not be changed, it is
  * added later instead, and so are the columns after it. */
-static inline bool dump_appends_columns(const struct object *o)
+static inline bool dump_appends_columns(const struct dumper *d, const struct object *o)
 {
-    return o->table == NULL || o->table->n_levels > 0 || o->table->has_inner;
+    return o->table == NULL || o->table->n_levels > 0 || o->table->has_inner ||
+           d->is_used_early[dump_index_of(d, o)];
 }
 
 /* dump.c */

@@ -148,7 +148,7 @@ static const struct object *missing_for(const struct dumper *d, const struct obj
     for (size_t i = 0; i < n; i++) {
         if (dump_awaits_type(d, o, i) && is_missing(d, type_of(d->catalog, &columns[i])) &&
             (r->column == columns[i].id ||
-             (dump_appends_columns(o) && r->column > columns[i].id &&
+             (dump_appends_columns(d, o) && r->column > columns[i].id &&
               r->column <= columns[n - 1].id) ||
              r->form == REF_CAST || contains(of, r)))
             return type_of(d->catalog, &columns[i]);
@@ -417,6 +417,74 @@ static bool is_built_on(const struct catalog *c, const struct object *type, cons
     return found;
 }
 
+/* The search visits an object twice at most: before and after it has passed an index. */
+#define PAST_INDEX (UINT64_C(1) << 32)
+
+static void add_early_needs(const struct dumper *d, const struct object *from,
+                            const struct object *sought, uint64_t passed, struct uses *io)
+{
+    const struct refs all = refs_of(d->catalog, from);
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        const struct object *needed = creator_of(d->catalog, needed_by(d->catalog, from, r));
+        struct uses of_index;
+
+        /* A function that an index calls cannot have a stand-in, but a column can wait. */
+        if (needed == NULL || !is_early(r) || (needed == sought && r->part == PART_COLUMN) ||
+            (is_replaceable(from, r) && (passed == 0 || from->function == NULL)))
+            continue;
+        uses_add(io, passed | needed->id);
+        of_index = index_needs(d, from, r);
+        for (size_t i = 0; i < of_index.n; i++) {
+            if (of_index.rows[i] != needed->id)
+                uses_add(io, PAST_INDEX | of_index.rows[i]);
+        }
+        uses_fini(&of_index);
+    }
+}
+
+/* Does even a stand-in for `type` name an index whose expressions need `o`, at any depth? */
+static bool index_is_built_on(const struct dumper *d, const struct object *type,
+                              const struct object *o)
+{
+    struct uses found = {.lists = true};
+    bool is_needed;
+
+    uses_add(&found, type->id);
+    for (size_t at = 0; at < found.n; at++) {
+        const struct object *from = catalog_object_by_id(d->catalog, (uint32_t)found.rows[at]);
+
+        if (from != NULL && from != o)
+            add_early_needs(d, from, o, found.rows[at] & PAST_INDEX, &found);
+    }
+    is_needed = uses_has(&found, PAST_INDEX | o->id);
+    uses_fini(&found);
+    return is_needed;
+}
+
+/* Does `type` need a column of `o` that follows column `at`? */
+static bool needs_later_column(const struct dumper *d, const struct object *type,
+                               const struct object *o, size_t at)
+{
+    size_t n;
+    const struct column *columns = object_columns(o, &n);
+
+    for (const struct ref_link *l = refs_to(d->catalog, o->id); l != NULL; l = l->next) {
+        const struct object *user = catalog_object_by_id(d->catalog, l->from->id);
+        bool is_later = false;
+
+        for (size_t i = at + 1; i < n; i++)
+            is_later |= l->ref->column == columns[i].id;
+        if (is_later && user != NULL && user != o &&
+            (user == type || is_built_on(d->catalog, type, user) ||
+             index_is_built_on(d, type, user)))
+            return true;
+    }
+    return false;
+}
+
+/* An index's function may use the whole row, after which no column can change its type. So in such
+ * a cycle the column is added later, as it first was. */
 static void choose_awaited_columns(const struct dumper *d, const struct object *o)
 {
     bool **awaited = &d->awaited[dump_index_of(d, o)];
@@ -425,15 +493,40 @@ static void choose_awaited_columns(const struct dumper *d, const struct object *
 
     for (size_t i = 0; object_query(o) == NULL && i < n; i++) {
         const struct object *type = type_of(d->catalog, &columns[i]);
+        bool is_behind_index;
 
-        if ((!dump_appends_columns(o) || *awaited == NULL) &&
-            (columns[i].hidden || !type_is_record(columns[i].type) || !is_missing(d, type) ||
-             !is_built_on(d->catalog, type, o)))
+        if (columns[i].hidden || !type_is_record(columns[i].type) || !is_missing(d, type))
+            continue;
+        is_behind_index = index_is_built_on(d, type, o);
+        if (!is_behind_index && !is_built_on(d->catalog, type, o))
             continue;
         if (*awaited == NULL)
             *awaited = arena_zalloc(d->mem, n * sizeof **awaited);
         (*awaited)[i] = true;
+        d->is_used_early[dump_index_of(d, o)] |=
+            is_behind_index && !needs_later_column(d, type, o, i);
     }
+    for (size_t i = 1; *awaited != NULL && dump_appends_columns(d, o) && i < n; i++)
+        (*awaited)[i] |= (*awaited)[i - 1];
+}
+
+/* Returns an object for which a function of the index that `r` names still stands in, or NULL. */
+static const struct object *missing_for_calls(const struct dumper *d, const struct object *of,
+                                              const struct ref *r)
+{
+    struct uses needs = index_needs(d, of, r);
+    const struct object *missing = NULL;
+
+    for (size_t i = 0; missing == NULL && i < needs.n; i++) {
+        const struct object *f = catalog_object_by_id(d->catalog, (uint32_t)needs.rows[i]);
+        const struct refs all =
+            is_function_stand_in(d, f) ? refs_of(d->catalog, f) : (struct refs){0};
+
+        for (size_t k = 0; missing == NULL && k < all.n; k++)
+            missing = missing_for(d, f, &all.items[k]);
+    }
+    uses_fini(&needs);
+    return missing;
 }
 
 /* Returns an object without which not even a stand-in for `o` can be created, or NULL. */
@@ -445,6 +538,8 @@ static const struct object *blocker_of(const struct dumper *d, const struct obje
         const struct ref *r = &all.items[i];
         const struct object *missing = missing_for(d, o, r);
 
+        if (missing == NULL && is_early(r) && !is_replaceable(o, r))
+            missing = missing_for_calls(d, o, r);
         if (missing != NULL && missing != o && is_early(r) && !is_replaceable(o, r) &&
             !(r->part == PART_COLUMN && dump_awaits_type(d, o, r->at)))
             return missing;
@@ -460,7 +555,7 @@ static void give_types(const struct dumper *d, const struct object *o)
     *d->current = o;
     for (size_t i = 0; i < n; i++) {
         if (!dump_awaits_type(d, o, i) || is_missing(d, type_of(d->catalog, &columns[i])) ||
-            (dump_appends_columns(o) && i > 0 && dump_awaits_type(d, o, i - 1)))
+            (dump_appends_columns(d, o) && i > 0 && dump_awaits_type(d, o, i - 1)))
             continue;
         d->awaited[dump_index_of(d, o)][i] = false;
         if (o->composite != NULL)

@@ -179,7 +179,7 @@ static void begin_element(struct buf *out)
 
 static bool is_appended_later(const struct dumper *d, const struct object *o, size_t column)
 {
-    return dump_appends_columns(o) && dump_awaits_type(d, o, column);
+    return dump_appends_columns(d, o) && dump_awaits_type(d, o, column);
 }
 
 static size_t last_column_of(const struct index *ix)
@@ -365,7 +365,7 @@ void dump_awaited_column(const struct dumper *d, const struct object *o, size_t 
     const struct table *t = o->table;
     struct buf sql = {0};
 
-    if (!dump_appends_columns(o)) {
+    if (!dump_appends_columns(d, o)) {
         dump_emit(d, DUMP_DEFINITION, "ALTER TABLE %s ALTER COLUMN %s TYPE %s USING NULL",
                   dump_name(d, o), dump_ident(t->columns[i].name, d->mem),
                   dump_type(d, &t->columns[i]));
