@@ -161,6 +161,24 @@ void restore_choose_late(struct restore_run *run, const struct catalog *today)
     }
 }
 
+/* Makes a generated column an ordinary one in `run->named`. */
+static enum status keep_values(struct restore_run *run, uint32_t table, size_t column,
+                               struct err *err)
+{
+    struct catalog *all = catalog_of_database(run->named, 0);
+    struct object edited = *catalog_object_by_id(all, table);
+    struct table t = *edited.table;
+    struct column *columns = ARENA_COPY(&run->mem, t.columns, t.n_columns, 0);
+    enum status st;
+
+    columns[column].generated_sql = NULL;
+    t.columns = columns;
+    edited.table = &t;
+    st = staging_edit(&run->named, &run->request, &edited, err);
+    catalog_unref(all);
+    return st;
+}
+
 enum status restore_mend_generated(struct restore_run *run, const struct catalog *today,
                                    bool *io_has_changed, struct err *err)
 {
@@ -184,7 +202,7 @@ enum status restore_mend_generated(struct restore_run *run, const struct catalog
                          "column \"%s\" of table %s keeps its values but is no longer generated, "
                          "because it names an index that is built after the rows",
                          column->name, names_show_full(then, was, &run->mem));
-            TRY(staging_keep_values(&run->named, &run->request, was->id, i, err));
+            TRY(keep_values(run, was->id, i, err));
             *io_has_changed = true;
         }
     }

@@ -180,6 +180,9 @@ enum status script_print(struct staged *g, struct err *err)
     else
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
     TRY(staging_mend(&run->named, r, err));
+    if (restore_retries_indexes(run))
+        g->bodies = staged_bodies_find(run->then, r, run->job, &run->mem);
+    TRY(staged_bodies_edit(g->bodies, r, &run->named, err));
     TRY(restore_omit_missing_roles(&run->named, r->source_database, g->today, err));
     run->omitted_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));
     run->late_indexes = arena_zalloc(&run->mem, (run->named->n_objects + 1) * sizeof(uint64_t));

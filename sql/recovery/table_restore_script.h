@@ -8,6 +8,7 @@
 #define MRD_SQL_TABLE_RESTORE_SCRIPT_H
 
 #include "base/array.h"
+#include "sql/recovery/restore/staged_bodies.h"
 #include "sql/recovery/table_restore.h"
 
 enum stage { BEFORE_ROWS, AFTER_ROWS, WITH_NAME, NEVER };
@@ -18,6 +19,7 @@ struct staged {
         ARRAY_OF(struct dump_statement)
     } script;
     struct catalog *today; /* when the script was printed; a reference */
+    struct staged_bodies bodies;
 };
 
 struct script_part {
@@ -27,7 +29,7 @@ struct script_part {
     const struct dump_statement *failed; /* the one that was refused, or NULL */
 };
 
-/* Fills in the script, `today`, and `run->named`. */
+/* Fills in the script, `today`, `bodies` and `run->named`. */
 enum status script_print(struct staged *g, struct err *err) MRD_CHECKED;
 enum stage script_stage_of(const struct staged *g, const struct dump_statement *statement);
 /* Runs a script_part, for restore_in_transaction(). */

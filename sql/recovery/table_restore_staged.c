@@ -475,12 +475,33 @@ static enum status publish_database(void *arg, struct txn *t, struct err *err)
                               : staging_publish_database(&env, t, &run->request, run->job, err);
 }
 
+struct body_request {
+    const struct staged *g;
+    enum body_version version;
+};
+
+static enum status put_bodies(void *arg, struct txn *t, struct err *err)
+{
+    const struct body_request *b = arg;
+    const struct ddl_env env = restore_change_env(b->g->run);
+
+    return staged_bodies_put(&env, t, &b->g->run->request, b->g->bodies, b->version, err);
+}
+
+static enum status use_bodies(const struct staged *g, enum body_version version, struct err *err)
+{
+    if (g->bodies.n == 0)
+        return ST_OK;
+    return job_task_transact(g->run->task, put_bodies, &(struct body_request){g, version}, err);
+}
+
 static enum status finish(const struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
     struct script_part last = {.g = g, .stage = WITH_NAME, .to = g->script.n};
     enum status st;
 
+    TRY(use_bodies(g, BODY_STAGED, err)); /* an earlier attempt may have been about to publish */
     TRY(add_indexes(g, err));
     for (size_t i = 0; i < g->script.n; i++) {
         if (g->script.items[i].part != DUMP_LATE_INDEX &&
@@ -494,6 +515,7 @@ static enum status finish(const struct staged *g, struct err *err)
         TRY(restore_verify_constraints(run, err));
     if (run->request.inert)
         TRY(restore_prepare_inert(run, err));
+    TRY(use_bodies(g, BODY_AS_WRITTEN, err));
     if (run->request.kind == RESTORE_TABLES)
         return restore_in_transaction(run, publish_tables, &last, err);
     do

@@ -421,22 +421,16 @@ out:
     return st;
 }
 
-enum status staging_keep_values(struct catalog **io_named, const struct restore_spec *r,
-                                uint32_t table, size_t column, struct err *err)
+enum status staging_edit(struct catalog **io_named, const struct restore_spec *r,
+                         const struct object *edited, struct err *err)
 {
     struct catalog *named = *io_named, *all = catalog_of_database(named, 0);
-    struct object edited = *catalog_object_by_id(all, table);
-    struct table t = *edited.table;
     struct edits edits = {0};
-    struct column *columns;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
-    t.columns = columns = ARENA_COPY(&mem, t.columns, t.n_columns, 0);
-    columns[column].generated_sql = NULL;
-    edited.table = &t;
-    add_edit(&edits, &edited, &mem);
+    add_edit(&edits, edited, &mem);
     st = apply_edits(all, r, &edits, io_named, err);
     if (st == ST_OK)
         catalog_unref(named);
@@ -734,10 +728,10 @@ out:
     return st;
 }
 
-static enum status change_in(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
-                             uint32_t database,
-                             enum status (*fn)(struct change *, const void *, struct err *),
-                             const void *arg, struct err *err)
+enum status staging_change(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
+                           uint32_t database,
+                           enum status (*fn)(struct change *, const void *, struct err *),
+                           const void *arg, struct err *err)
 {
     const struct txn_patience how = {.cancel = env->cancel};
     struct change_script s;
@@ -758,7 +752,7 @@ enum status staging_record_origins(const struct ddl_env *env, struct txn *t,
                                    const struct catalog *named, const struct restore_spec *r,
                                    uint32_t database, struct err *err)
 {
-    return change_in(env, t, r, database, put_origins, &(struct origins){named, r}, err);
+    return staging_change(env, t, r, database, put_origins, &(struct origins){named, r}, err);
 }
 
 static enum status put_unchanged(struct change *c, const void *id, struct err *err)
@@ -772,7 +766,7 @@ enum status staging_renew_version(const struct ddl_env *env, struct txn *t,
                                   const struct restore_spec *r, uint32_t database, uint32_t table,
                                   struct err *err)
 {
-    return change_in(env, t, r, database, put_unchanged, &table, err);
+    return staging_change(env, t, r, database, put_unchanged, &table, err);
 }
 
 enum status staging_publish_database(const struct ddl_env *env, struct txn *t,

@@ -26,9 +26,10 @@ enum status staging_catalog(struct catalog *source_all, const struct restore_spe
  * and renames a constraint that has the name of a key. */
 enum status staging_mend(struct catalog **io_named, const struct restore_spec *r,
                          struct err *err) MRD_CHECKED;
-/* Makes one generated column of a table an ordinary one in the same way. */
-enum status staging_keep_values(struct catalog **io_named, const struct restore_spec *r,
-                                uint32_t table, size_t column, struct err *err) MRD_CHECKED;
+/* Replaces the catalog that is printed by one with this version of an object, which is as the
+ * catalog of all databases has it. */
+enum status staging_edit(struct catalog **io_named, const struct restore_spec *r,
+                         const struct object *edited, struct err *err) MRD_CHECKED;
 bool staging_shares_name(const struct table *t, const struct constraint *k);
 /* A relation of the source, as it is named today. */
 struct new_name {
@@ -53,6 +54,12 @@ const uint32_t *staging_schemas(const struct catalog *source, const struct resto
 /* The following are schema changes of the server's own in `t`, whose commit must follow. `env` is
  * that of jobs. */
 
+/* Runs fn as a change in that database. */
+struct change;
+enum status staging_change(const struct ddl_env *env, struct txn *t, const struct restore_spec *r,
+                           uint32_t database,
+                           enum status (*fn)(struct change *, const void *, struct err *),
+                           const void *arg, struct err *err) MRD_CHECKED;
 /* Drops what an earlier attempt has left, and creates the empty staging schemas or database. */
 enum status staging_create(const struct ddl_env *env, struct txn *t, struct catalog *source_all,
                            const struct restore_spec *r, uint64_t job, struct err *err) MRD_CHECKED;
