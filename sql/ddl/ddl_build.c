@@ -258,6 +258,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     struct arena row_mem;
     struct chunk k = {.mem = &row_mem,
                       .txn = c->txn,
+                      .catalog = c->catalog,
                       .guests = &c->env->guests,
                       .lender = load_lender_for_build(c->catalog, c->env->env, t, c->mem),
                       .limits = {c->env->deadline_mono_ns, c->env->cancel}};
@@ -267,8 +268,8 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
 
     arena_init(&row_mem, 0);
     TRY(index_settings_record(c, t, ix, &settings, err));
-    TRY(chunk_init(&k, c->catalog, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, settings,
-                   c->mem, err));
+    TRY(chunk_init(&k, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, settings, c->mem,
+                   err));
     if (c->env->env != NULL)
         k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
@@ -321,11 +322,13 @@ static enum status try_build(struct change *c, struct job_slice *s, struct err *
     const struct build b = build_of(c->env, s);
     const struct table *t = catalog_table_by_id(c->catalog, b.table_id);
     const struct index *ix = table_index_by_id(t, b.index_id);
-    struct chunk k = {.txn = c->txn, .guests = &c->env->guests, .limits = ddl_patience(c->env)};
+    struct chunk k = {.txn = c->txn,
+                      .catalog = c->catalog,
+                      .guests = &c->env->guests,
+                      .limits = ddl_patience(c->env)};
     enum status st;
 
-    TRY(chunk_init(&k, c->catalog, t, ix, NULL, index_settings_of(c->catalog, t, ix, c->mem),
-                   c->mem, err));
+    TRY(chunk_init(&k, t, ix, NULL, index_settings_of(c->catalog, t, ix, c->mem), c->mem, err));
     k.env.database = c->env->env->database;
     TRY(dry_run_fill(c, &k, true, err));
     TRY(change_publish(c, &b, err));
@@ -420,8 +423,9 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
     if (!MUTATED(job_wins_deadlock))
         s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
-    TRY(chunk_init(&k, catalog, table, ix, NULL, index_settings_of(catalog, table, ix, s->mem),
-                   s->mem, err));
+    k.catalog = catalog;
+    TRY(chunk_init(&k, table, ix, NULL, index_settings_of(catalog, table, ix, s->mem), s->mem,
+                   err));
     k.env.database = table_job_database(catalog, table);
     if (!MUTATED(backfill_unbounded))
         txn_set_schema(k.txn, &lease);

@@ -242,8 +242,8 @@ static const struct table *narrow_to_index(const struct table *t, const struct i
         return t;
     narrow = ARENA_COPY(mem, t, 1, 0);
     narrow->columns = columns = ARENA_COPY(mem, t->columns, t->n_columns, 0);
-    for (uint16_t i = 0; i < t->n_columns; i++) {
-        if (!row_index_covers(t, ix, i) && !(ix->partial && ix->where == i))
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (!row_index_covers(t, ix, (uint16_t)i) && !(ix->partial && ix->where == i))
             columns[i].computed_sql = NULL;
     }
     return narrow;
@@ -275,10 +275,11 @@ out:
     return st;
 }
 
-enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
-                       const struct index *ix, const struct zone *zone, const char *settings,
-                       struct arena *mem, struct err *err)
+enum status chunk_init(struct chunk *k, const struct table *t, const struct index *ix,
+                       const struct zone *zone, const char *settings, struct arena *mem,
+                       struct err *err)
 {
+    const struct catalog *c = k->catalog;
     const struct table *narrow = narrow_to_index(t, ix, mem);
     bool computed = table_has_computed(narrow);
     enum status st;
@@ -292,15 +293,14 @@ enum status chunk_init(struct chunk *k, const struct catalog *c, const struct ta
                                .zone = zone,
                                .defers_calls = true};
     func_env_set_time(&k->env, txn_id_of(k->txn).start);
-    k->catalog = c;
     k->bytes_max = CHUNK_BYTES;
     k->table = t;
     k->index = ix;
     k->batch_max = BATCH_ROWS * txn_batch_scale(k->txn);
     k->rows = arena_alloc(mem, k->batch_max * sizeof *k->rows);
     k->want = arena_zalloc(mem, t->n_columns);
-    for (uint16_t i = 0; i < t->n_columns; i++)
-        k->want[i] = computed || row_index_covers(t, ix, i) || index_copies_rows(t, ix);
+    for (size_t i = 0; i < t->n_columns; i++)
+        k->want[i] = computed || row_index_covers(t, ix, (uint16_t)i) || index_copies_rows(t, ix);
     st = computed ? bind_chunk(k, narrow, settings, mem, err) : ST_OK;
     k->env.cancel = k->limits.cancel;
     k->env.deadline_mono_ns = k->limits.deadline_mono_ns;

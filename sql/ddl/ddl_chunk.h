@@ -52,11 +52,11 @@ struct chunk {
     int64_t until_mono; /* it stops reading rows soon after that; 0: no limit */
 };
 
-/* The caller has set txn, mem, guests, lender and limits. `settings` is the index's record
+/* The caller has set txn, catalog, mem, guests, lender and limits. `settings` is the index's record
  * (index_settings.h). chunk_fini() is due even after a failure. */
-enum status chunk_init(struct chunk *k, const struct catalog *c, const struct table *t,
-                       const struct index *ix, const struct zone *zone, const char *settings,
-                       struct arena *mem, struct err *err) MRD_CHECKED;
+enum status chunk_init(struct chunk *k, const struct table *t, const struct index *ix,
+                       const struct zone *zone, const char *settings, struct arena *mem,
+                       struct err *err) MRD_CHECKED;
 void chunk_fini(struct chunk *k);
 
 /* Locks up to n_max rows between two keys, and makes their entries. */
