@@ -349,6 +349,39 @@ static bool is_older_than_builtin(const struct call *c, struct func_choice among
            precedes_builtin(candidate_of(chosen)->object);
 }
 
+static bool is_listed_before_builtins(const struct search_path *path, const char *schema)
+{
+    bool is_listed = false;
+
+    for (size_t i = 0; path != NULL && i < path->n; i++) {
+        if (strcmp(path->schemas[i], "pg_catalog") == 0)
+            return is_listed;
+        is_listed |= strcmp(path->schemas[i], schema) == 0;
+    }
+    return false;
+}
+
+/* PostgreSQL would call the user's function. Here a path cannot hide a built-in one. */
+static void warn_if_overridden(const struct call *c, const struct func *builtin)
+{
+    const struct func_env *env = c->b->opts->env;
+
+    for (size_t i = 0; c->e->func.schema == NULL && i < c->n_candidates; i++) {
+        const struct object *o = candidate_of(c->candidates[i])->object;
+        const char *schema = catalog_schema_name(c->b->opts->catalog, o->schema);
+        bool is_same = is_listed_before_builtins(env->path, schema);
+
+        for (size_t k = 0; is_same && k < c->n; k++)
+            is_same = func_arg_type(c->candidates[i], k) == func_arg_type(builtin, k);
+        if (is_same && env->catalog != NULL && env->catalog->warn != NULL)
+            env->catalog->warn(env->catalog->arg,
+                               arena_printf(c->b->mem,
+                                            "function %s.%s is not called, because pg_catalog is "
+                                            "always searched first",
+                                            schema, o->name));
+    }
+}
+
 /* *out NULL: a built-in function is meant. */
 static enum status choose(struct call *c, const struct candidate **out, struct err *err)
 {
@@ -382,6 +415,8 @@ static enum status choose(struct call *c, const struct candidate **out, struct e
     if (chosen->id != 0 && candidate_of(chosen)->ambiguous)
         return reject_at(err, c->e->pos, SQLSTATE_AMBIGUOUS_FUNCTION, "function %s is not unique",
                          f->name);
+    if (chosen->id == 0)
+        warn_if_overridden(c, chosen);
     *out = chosen->id != 0 ? candidate_of(chosen) : NULL;
 out:
     return st;
