@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/wait_state.h"
+#include "sql/catalog/names.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
@@ -73,11 +74,36 @@ static bool builds_storage(const struct stmt *stmt)
     return stmt_has(stmt, STMT_BUILDS_STORAGE);
 }
 
+/* The rows of an interleaved table count for the owner of its outermost parent. */
+static enum status check_owners(struct session *s, const struct object *o, struct err *err)
+{
+    const struct object *outermost =
+        o->table->n_levels > 0 ? catalog_object_by_id(s->catalog, o->table->levels[0].table) : NULL;
+    enum status st = tenancy_check_storage(&s->tenancy, o->owner, err);
+
+    if (st != ST_OK || outermost == NULL || outermost->owner == o->owner)
+        return st;
+    return tenancy_check_storage(&s->tenancy, outermost->owner, err);
+}
+
 enum status session_check_building(struct session *s, const struct stmt *stmt, struct err *err)
 {
-    return tenancy_may_be_limited(&s->tenancy) && builds_storage(stmt)
-               ? tenancy_check_storage(&s->tenancy, s->who.shown.role, err)
-               : ST_OK;
+    const struct object *o = NULL;
+    enum status st;
+
+    if (!tenancy_may_be_limited(&s->tenancy) || !builds_storage(stmt))
+        return ST_OK;
+    TRY(tenancy_check_storage(&s->tenancy, s->who.shown.role, err));
+    if (stmt->kind == STMT_ALTER_TABLE)
+        o = names_find(s->catalog, s->env.path, &stmt->alter_table->table);
+    else if (stmt->kind == STMT_CREATE_INDEX)
+        o = names_find(s->catalog, s->env.path, &stmt->create_index->table);
+    /* An operator may still repair the table, and other roles are told that it is not theirs. */
+    if (o != NULL && o->table != NULL && !catalog_is_temp(o->id) && !s->env.user->superuser &&
+        rights_owns(s->catalog, s->who.shown.role, o))
+        TRY(check_owners(s, o, err));
+out:
+    return st;
 }
 
 /* A transaction that holds locks is not delayed between statements; its next one pays for it. */
@@ -155,7 +181,7 @@ static void check_access(void *arg, const struct object *o, unsigned rights)
 
     if (c->st == ST_OK && o->table != NULL && (rights & (RIGHT_INSERT | RIGHT_UPDATE)) != 0 &&
         !catalog_is_temp(o->id))
-        c->st = tenancy_check_storage(&c->s->tenancy, o->owner, c->err);
+        c->st = check_owners(c->s, o, c->err);
 }
 
 enum status session_check_storage(struct session *s, const struct bound *bound, struct err *err)
