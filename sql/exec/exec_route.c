@@ -83,6 +83,21 @@ static enum status add_triggers(const struct router *x, struct bind_options opts
     return ST_OK;
 }
 
+/* The statement was checked against the parent's owner, but rows count for the partition's. A
+ * foreign key's action, which has no query, checks only the rows that it enlarges. */
+static enum status check_quota(const struct router *x, uint32_t partition, struct err *err)
+{
+    const struct func_catalog *session = x->run->o.env->catalog;
+    const struct dml *d = x->statement;
+    bool stores = d->kind == DML_INSERT || d->kind == DML_UPDATE;
+
+    for (size_t i = 0; i < d->n_actions; i++)
+        stores |= d->actions[i].act == MERGE_INSERT || d->actions[i].act == MERGE_UPDATE;
+    return stores && d->query != NULL && session != NULL
+               ? session->check_storage(session->arg, partition, err)
+               : ST_OK;
+}
+
 static enum status new_target(struct router *x, const struct dml *parent, uint32_t id,
                               struct destination *out, struct err *err)
 {
@@ -98,6 +113,7 @@ static enum status new_target(struct router *x, const struct dml *parent, uint32
     TRY(map_arbiters(parent, d, err));
     if (d->table->partitioning != NULL)
         return bind_partition_key(&opts, d->table->original, layout, &out->key, err);
+    TRY(check_quota(x, id, err));
     d->foreign = table_has_late_checks(d->table);
     if (d->kind != DML_DELETE)
         TRY(bind_rules(&opts, d->table, &d->rules, err));

@@ -196,11 +196,10 @@ enum status session_check_storage(struct session *s, const struct bound *bound, 
 enum status session_check_growth(void *session, uint32_t table, struct err *err)
 {
     struct session *s = session;
-    struct storage_check c = {s, ST_OK, err};
+    const struct object *o =
+        tenancy_may_be_limited(&s->tenancy) ? catalog_object_by_id(s->catalog, table) : NULL;
 
-    if (tenancy_may_be_limited(&s->tenancy))
-        check_access(&c, catalog_object_by_id(s->catalog, table), RIGHT_UPDATE);
-    return c.st;
+    return o != NULL && !catalog_is_temp(table) ? check_owners(s, o, err) : ST_OK;
 }
 
 enum status session_charge_load(void *session, uint32_t owner, size_t bytes, struct err *err)
