@@ -239,6 +239,22 @@ enum status ddl_check_extension_use(const struct change *c, const struct table *
                : check_not_held(c, extension_installed(c->catalog, e), err);
 }
 
+/* That restore's statements name the extension's present schema, so a move would fail it. */
+static enum status check_no_staged_user(const struct change *c, const struct object *installed,
+                                        struct err *err)
+{
+    for (const struct ref_link *l = refs_to(c->catalog, installed->id); l != NULL; l = l->next) {
+        const char *schema = catalog_schema_name(c->catalog, l->from->schema);
+
+        if (!is_staging_name(schema))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "extension \"%s\" is used by a restore that has not ended", installed->name);
+        return err_hint(err, "Wait for it. If SHOW JOBS has none, drop its schema %s.", schema);
+    }
+    return ST_OK;
+}
+
 static enum status create(struct change *c, const struct extension_stmt *s, struct err *err)
 {
     const struct ident *name = &s->names.items[0];
@@ -250,8 +266,11 @@ static enum status create(struct change *c, const struct extension_stmt *s, stru
                       "extension \"%s\" is not available", name->name);
         return err_hint(err, "pg_available_extensions lists those that are.");
     }
-    if (!extension_is_built_in(e) && (installed == NULL || may_take_over(c, s, installed)))
+    if (!extension_is_built_in(e) && (installed == NULL || may_take_over(c, s, installed))) {
+        if (installed != NULL && check_no_staged_user(c, installed, err) != ST_OK)
+            return ST_REJECT;
         return install(c, s, e, installed, err);
+    }
     if (check_not_held(c, installed, err) != ST_OK)
         return ST_REJECT;
     if (!s->conditional)

@@ -253,18 +253,26 @@ out:
 }
 
 /* Publications of all tables take up a table when it becomes logged, but not when its schema gets
- * another name. */
-static enum status rename_schema(struct restore_run *run, uint32_t id, struct err *err)
+ * another name. A table that has its name cannot be altered while its extension's schema is staged,
+ * so all schemas get theirs first. */
+static enum status rename_schemas(struct restore_run *run, struct err *err)
 {
-    const char *staging = staging_schema(run->job, id, &run->mem);
-    const char *name = dump_ident(restore_schema_name(&run->request, run->then, id), &run->mem);
-    enum status st;
+    const struct restore_spec *r = &run->request;
+    const char **names = arena_alloc(&run->mem, (r->n_schemas + 1) * sizeof *names);
+    enum status st = ST_OK;
 
-    TRY(set_persistence(run, id, staging, "UNLOGGED", err));
-    TRY(restore_sql(run, arena_printf(&run->mem, "ALTER SCHEMA %s RENAME TO %s", staging, name),
-                    err));
-    TRY(set_persistence(run, id, name, "LOGGED", err));
-    TRY(reclaim_extensions(run, id, name, err));
+    for (size_t i = 0; i < r->n_schemas; i++) {
+        const char *staging = staging_schema(run->job, r->schemas[i], &run->mem);
+
+        names[i] = dump_ident(restore_schema_name(r, run->then, r->schemas[i]), &run->mem);
+        TRY(set_persistence(run, r->schemas[i], staging, "UNLOGGED", err));
+        TRY(restore_sql(
+            run, arena_printf(&run->mem, "ALTER SCHEMA %s RENAME TO %s", staging, names[i]), err));
+    }
+    for (size_t i = 0; i < r->n_schemas; i++) {
+        TRY(set_persistence(run, r->schemas[i], names[i], "LOGGED", err));
+        TRY(reclaim_extensions(run, r->schemas[i], names[i], err));
+    }
 out:
     return st;
 }
@@ -684,8 +692,7 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
             restore_stages_table(run, catalog_object_by_id(run->then, t->id)))
             TRY(move_table(&m, err));
     }
-    for (size_t i = 0; i < r->n_schemas; i++)
-        TRY(rename_schema(run, r->schemas[i], err));
+    TRY(rename_schemas(run, err));
     for (size_t i = 0; i < r->n_tables; i++) {
         const struct table *t = catalog_table_by_id(run->then, r->tables[i].source);
 
