@@ -323,6 +323,23 @@ static enum status check_arg(const struct function_def *f, size_t i, struct err 
     return out ? check_deducible(f, type, err) : ST_OK;
 }
 
+/* A default of NULL is printed with a cast. Once loaded, that would keep a row type from getting
+ * columns, which the default as it was written did not. */
+static const struct expr *without_needless_cast(struct change *c, const struct expr *e,
+                                                enum sql_type type)
+{
+    struct named_type to;
+    struct err why;
+
+    if (e->kind != EXPR_CAST || e->cast.arg->kind != EXPR_CONST || !e->cast.arg->konst.value.null ||
+        !type_is_record(type_is_array(type) ? type_item_of(type) : type) ||
+        names_type(c->named, c->env->env->path, &e->cast.type, &to, &why) != ST_OK)
+        return e;
+    const struct function_type cast = function_type_of(c, &to);
+
+    return cast.type == type && cast.domain == 0 ? e->cast.arg : e;
+}
+
 static enum status make_args(struct change *c, const struct function_name *name,
                              struct function_def *out, struct err *err)
 {
@@ -336,7 +353,8 @@ static enum status make_args(struct change *c, const struct function_name *name,
             function_type_is_polymorphic(a->type.type) ? TYPE_UNKNOWN : a->type.type;
 
         if (name->params[i].fallback != NULL)
-            TRY(kept_value(&opts, name->params[i].fallback, type, -1, &a->default_sql, err));
+            TRY(kept_value(&opts, without_needless_cast(c, name->params[i].fallback, type), type,
+                           -1, &a->default_sql, err));
         TRY(check_arg(out, i, err));
     }
 out:
