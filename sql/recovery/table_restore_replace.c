@@ -6,11 +6,17 @@
  * TRUNCATE gives a table new keys, which begin in whatever tablet has them. If that is outside the
  * residency of some rows, the transaction starts again and deletes the rows instead, which keeps
  * the keys in their tablets.
+ *
+ * A table's checks and defaults may read other listed tables, and only running them tells which. So
+ * tables with such code are loaded last. If one refuses its rows, the transaction starts again with
+ * that table at the end.
  */
 #include <inttypes.h>
 
 #include "base/fault.h"
+#include "base/reason.h"
 #include "base/text.h"
+#include "sql/bind/refs.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
@@ -38,6 +44,9 @@ struct replacing {
 struct replace_method {
     bool deletes;      /* instead of TRUNCATE */
     bool is_misplaced; /* a table has refused its rows, because its residency is not in effect */
+    size_t *order;  /* of the loads: positions in the request's tables; NULL until it is chosen */
+    size_t n_plain; /* the first tables in that order, which run no user's code */
+    size_t refused; /* the place in that order of a table that has refused a row, or SIZE_MAX */
 };
 
 static enum status feed_next(void *arg, const struct dml *d, struct datum *out, struct arena *mem,
@@ -397,6 +406,56 @@ static enum status check_types(struct restore_run *run, size_t table, struct err
     return restore_check_types(&c, table, err);
 }
 
+/* A row type may have fields of domains. */
+static bool may_read_tables(const struct catalog *now, const struct object *table)
+{
+    const struct refs all = refs_of(now, table);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *o = catalog_object_by_id(now, all.items[i].id);
+
+        if (o != NULL && (o->function != NULL || o->domain != NULL))
+            return true;
+    }
+    for (size_t i = 0; i < table->table->n_columns; i++) {
+        const enum sql_type type = table->table->columns[i].type;
+
+        if (type_is_record(type_is_array(type) ? type_item_of(type) : type))
+            return true;
+    }
+    return false;
+}
+
+static enum status choose_order(struct restore_run *run, struct replace_method *io, struct err *err)
+{
+    const size_t n = run->request.n_tables;
+    size_t *order = arena_alloc(&run->mem, 2 * n * sizeof *order), *others = order + n, n_plain = 0;
+    const struct object *o;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < n; i++) {
+        TRY(find_current(run, i, &o, err));
+        if (may_read_tables(run->session->catalog, o))
+            others[i - n_plain] = i;
+        else
+            order[n_plain++] = i;
+    }
+    memcpy(order + n_plain, others, (n - n_plain) * sizeof *order);
+    io->order = order;
+    io->n_plain = n_plain;
+out:
+    return st;
+}
+
+/* Could the row pass once other tables have theirs? */
+static bool is_refusal_of_row(const struct err *why)
+{
+    return why->reason == REASON_RAISED_BY_ROUTINE || strncmp(why->sqlstate, "P0", 2) == 0 ||
+           strncmp(why->sqlstate, "22", 2) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0 ||
+           strcmp(why->sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0;
+}
+
 static enum status replace_all(struct restore_run *run, void *arg, struct err *err)
 {
     const struct restore_spec *r = &run->request;
@@ -407,14 +466,21 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
     run->n_rows = 0;
     TRY(method->deletes ? delete_rows(run, err) : run_on_tables(run, "TRUNCATE", "", err));
     run->session->deferred.all_wait = true; /* the tables may reference each other in a cycle */
-    for (size_t i = 0; i < r->n_tables; i++) {
+    if (method->order == NULL)
+        TRY(choose_order(run, method, err));
+    for (size_t at = 0; at < r->n_tables; at++) {
+        const size_t i = method->order[at];
+
         TRY(find_current(run, i, &to, err));
         if (r->role != 0)
             TRY(check_owner(run, to->id, err));
         TRY(check_types(run, i, err));
         if (to->table->partitioning == NULL)
-            TRY(copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, method,
-                          err));
+            st = copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, method,
+                           err);
+        if (st == ST_REJECT && at >= method->n_plain && is_refusal_of_row(err))
+            method->refused = at;
+        TRY(st);
     }
     job_task_progress(run->task, run->n_rows, "the validation of foreign keys");
     st = session_settle_deferred(run->session, true, err);
@@ -429,6 +495,38 @@ out:
     return st;
 }
 
+/* It gives up when each remaining table has failed at the same place in the order, and then
+ * reports the first of those errors. */
+static enum status replace_in_some_order(struct restore_run *run, struct replace_method *m,
+                                         struct err *err)
+{
+    const size_t n = run->request.n_tables;
+    size_t furthest = 0, n_failed = 0;
+    struct err first;
+
+    for (;;) {
+        m->refused = SIZE_MAX;
+        const enum status st = restore_in_transaction(run, replace_all, m, err);
+        const size_t at = m->refused;
+
+        if (st != ST_REJECT || at == SIZE_MAX || at < furthest)
+            return st;
+        n_failed = at > furthest ? 1 : n_failed + 1;
+        furthest = at;
+        if (n_failed == 1)
+            first = *err;
+        if (n_failed == n - at) {
+            *err = first;
+            return st;
+        }
+        const size_t table = m->order[at];
+
+        memmove(&m->order[at], &m->order[at + 1], (n - at - 1) * sizeof *m->order);
+        m->order[n - 1] = table;
+        err_clear(err);
+    }
+}
+
 enum status restore_replace(struct restore_run *run, struct err *err)
 {
     struct replace_method method = {0};
@@ -440,17 +538,17 @@ enum status restore_replace(struct restore_run *run, struct err *err)
     if (st == ST_OK)
         st = restore_find_later_positions(run, err);
     if (st == ST_OK)
-        st = restore_in_transaction(run, replace_all, &method, err);
+        st = replace_in_some_order(run, &method, err);
     if (st == ST_REJECT && method.is_misplaced) {
         method.deletes = true;
-        st = restore_in_transaction(run, replace_all, &method, err);
+        st = replace_in_some_order(run, &method, err);
     }
-    /* A domain's error names no table. A copy of the table alone would have today's domain too. */
+    /* A domain's error names no table. A plain copy of the table has today's domain too. */
     if (st == ST_REJECT && strncmp(err->sqlstate, "23", 2) == 0)
-        (void)err_hint(err,
-                       "Restored rows must satisfy today's constraints, also those that are "
-                       "NOT VALID. Drop the constraint first, or restore the %s AS another "
-                       "name.",
-                       err->table[0] == '\0' ? "schema or database" : "table");
+        (void)err_hint(
+            err,
+            "Restored rows must satisfy today's constraints, also those that are "
+            "NOT VALID. Drop the constraint first, or restore the table AS another name%s.",
+            err->table[0] == '\0' ? " WITH (skip_check)" : "");
     return st;
 }

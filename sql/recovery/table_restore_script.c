@@ -1,5 +1,6 @@
 #include "sql/recovery/table_restore_script.h"
 
+#include "base/arena_array.h"
 #include "base/reason.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
@@ -166,6 +167,50 @@ static uint64_t index_bit(const struct dump_statement *statement)
                                     : UINT64_C(1) << (statement->index - statement->table->indexes);
 }
 
+static bool has_stricter_domain(struct restore_run *run, const struct catalog *today,
+                                const struct column *k)
+{
+    const struct object *was = k->domain != 0 ? catalog_object_by_id(run->then, k->domain) : NULL;
+    const struct object *is = was != NULL && !restore_creates(&run->request, run->then, was)
+                                  ? restore_namesake(run->then, was, today, &run->mem)
+                                  : NULL;
+
+    return is != NULL && restore_domain_is_stricter(run->then, was->id, today, is->id);
+}
+
+/* A column of today's domain must not hold values that it refuses, since they would pass into other
+ * tables unchecked. So this gives such columns their base types in `run->named`. */
+static enum status drop_stricter_domains(const struct staged *g, const struct object *was,
+                                         struct err *err)
+{
+    struct restore_run *run = g->run;
+    struct catalog *all = catalog_of_database(run->named, 0);
+    struct object edited = *catalog_object_by_id(all, was->id);
+    struct table t = *edited.table;
+    struct column *columns = ARENA_COPY(&run->mem, t.columns, t.n_columns, 0);
+    bool has_changed = false;
+    enum status st = ST_OK;
+
+    for (size_t i = 0; i < t.n_columns; i++) {
+        if (columns[i].hidden || !has_stricter_domain(run, g->today, &was->table->columns[i]))
+            continue;
+        if (run->phase == PHASE_CREATE)
+            restore_warn(run,
+                         "column \"%s\" of the copy of table %s has the base type of its domain, "
+                         "which has become stricter",
+                         columns[i].name, names_show_full(run->then, was, &run->mem));
+        columns[i].domain = 0;
+        columns[i].domain_items = false;
+        has_changed = true;
+    }
+    t.columns = columns;
+    edited.table = &t;
+    if (has_changed)
+        st = staging_edit(&run->named, &run->request, &edited, err);
+    catalog_unref(all);
+    return st;
+}
+
 enum status script_print(struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -180,6 +225,12 @@ enum status script_print(struct staged *g, struct err *err)
     else
         TRY(staging_catalog(run->source->all, r, run->job, g->today, &run->named, err));
     TRY(staging_mend(&run->named, r, err));
+    for (size_t i = 0; is_copy(run) && r->inert && r->skip_check && i < r->n_tables; i++) {
+        const struct object *was = catalog_object_by_id(run->then, r->tables[i].source);
+
+        if (!object_is_matview(was))
+            TRY(drop_stricter_domains(g, was, err));
+    }
     if (restore_retries_indexes(run))
         g->bodies = staged_bodies_find(run->then, r, run->job, &run->mem);
     TRY(staged_bodies_edit(g->bodies, r, &run->named, err));

@@ -154,14 +154,9 @@ static bool refuses_null(const struct catalog *c, uint32_t domain)
     return d != NULL;
 }
 
-/* Could the column's domain refuse a value that it accepted at the source? */
-static bool has_stricter_domain(const struct restore_loader *l, size_t column)
+bool restore_domain_is_stricter(const struct catalog *then, uint32_t was, const struct catalog *now,
+                                uint32_t is)
 {
-    const struct catalog *then = l->o->source->all, *now = l->catalog;
-    int source = l->mapping.sources[column];
-    uint32_t is = l->to->columns[column].domain;
-    uint32_t was = source < 0 ? 0 : l->o->from->columns[source].domain;
-
     for (uint32_t id = is; domain_of(now, id) != NULL; id = domain_of(now, id)->over) {
         const struct domain *d = domain_of(now, id);
 
@@ -173,6 +168,15 @@ static bool has_stricter_domain(const struct restore_loader *l, size_t column)
         }
     }
     return refuses_null(now, is) && !refuses_null(then, was);
+}
+
+static bool has_stricter_domain(const struct restore_loader *l, size_t column)
+{
+    int source = l->mapping.sources[column];
+    uint32_t was = source < 0 ? 0 : l->o->from->columns[source].domain;
+
+    return restore_domain_is_stricter(l->o->source->all, was, l->catalog,
+                                      l->to->columns[column].domain);
 }
 
 /* Restored tables use the domains, functions and parents of today. */
@@ -399,9 +403,8 @@ out:
                             strcmp(err->sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0)) {
         (void)err_detail(err, "A row of table %s.%s breaks a rule that the domain has got since.",
                          l->o->from->schema_name, l->o->from->name);
-        (void)err_hint(err,
-                       "Drop that rule meanwhile, or restore the database AS another name. A copy "
-                       "of a schema also has its domains as they were.");
+        (void)err_hint(err, "Drop that rule meanwhile, or restore the table AS another name WITH "
+                            "(skip_check). A copy of a schema also has its domains as they were.");
     }
     ask_fini(&ask);
     return st;

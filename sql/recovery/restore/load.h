@@ -68,6 +68,10 @@ void restore_loader_free(struct restore_loader *l); /* NULL is fine */
 enum status restore_load_is_repeatable(const struct restore_load_options *o, bool *out,
                                        struct err *err) MRD_CHECKED;
 
+/* Could today's domain `is` refuse a value that the source's domain `was` accepted? */
+bool restore_domain_is_stricter(const struct catalog *then, uint32_t was, const struct catalog *now,
+                                uint32_t is);
+
 /* Can the rows that a foreign key refers to differ from those at the source? `c` is the source's
  * catalog. */
 bool restore_must_validate(const struct restore_spec *r, const struct catalog *c,
