@@ -249,8 +249,17 @@ static const struct table *narrow_to_index(const struct table *t, const struct i
     return narrow;
 }
 
+static bool any_index_runs_statements(const struct bind_options *opts, const struct table *t)
+{
+    struct table_rules all = {0};
+    struct err why;
+
+    return bind_computed(opts, t, 0, &all.computed, &all.n_computed, &why) == ST_OK &&
+           rules_run_statements(&all);
+}
+
 /* Without a session, the body of a function may not even bind. Any other expression has to, because
- * a restore computes it without one. */
+ * a restore computes it without one, unless an index of its table runs statements. */
 static enum status bind_chunk(struct chunk *k, const struct table *narrow, const char *settings,
                               struct arena *mem, struct err *err)
 {
@@ -269,7 +278,8 @@ static enum status bind_chunk(struct chunk *k, const struct table *narrow, const
     guest_serve(k->guest, &k->env);
     index_settings_apply(index_settings_of_table(k->catalog, k->table, settings, mem), &k->env);
     TRY(bind_computed(&opts, narrow, 0, &rules->computed, &rules->n_computed, err));
-    if (!rules_run_statements(rules))
+    if (bound != ST_OK && !rules_run_statements(rules) &&
+        !any_index_runs_statements(&opts, k->table))
         st = bound;
 out:
     return st;
