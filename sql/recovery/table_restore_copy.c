@@ -2,7 +2,9 @@
  * Makes a copy under a new name inert and private, and says what it lacks. The script has already
  * left out its privileges, its expiry and its foreign keys to tables in use.
  */
+#include "base/memory_pool.h"
 #include "sql/bind/refs.h"
+#include "sql/bind/routine.h"
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/matview.h"
@@ -550,6 +552,91 @@ out:
     return st;
 }
 
+static bool owner_may_compute(struct restore_run *run, const struct object *staged,
+                              const struct index *ix)
+{
+    struct arena mem;
+    const struct bind_options opts = {
+        .catalog = run->session->catalog, .env = &run->session->env, .mem = &mem};
+    bool may = true;
+
+    arena_init(&mem, memory_statement_limit());
+    for (const struct routine *called = bind_index_routines(&opts, staged->table, ix);
+         may && called != NULL; called = called->next)
+        may =
+            rights_check(opts.catalog, staged->owner, called->object, RIGHT_EXECUTE, NULL) == ST_OK;
+    arena_fini(&mem);
+    return may;
+}
+
+/* It stays if something needs it. */
+static enum status drop_index(const struct copy *c, const struct object *staged, const char *name,
+                              struct err *err)
+{
+    struct restore_run *run = c->run;
+    const char *sql = arena_printf(&run->mem, "DROP INDEX %s.%s",
+                                   dump_ident(staged->table->schema_name, &run->mem),
+                                   dump_ident(name, &run->mem));
+    enum status st;
+
+    TRY(restore_sql(run, "SAVEPOINT forbidden", err));
+    st = restore_sql(run, sql, err);
+    if (st == ST_OK)
+        warn(c, arena_printf(&run->mem, "lacks index %s, whose function its owner may not execute",
+                             name));
+    else if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) /* not a cancellation */
+        st = restore_sql(run, "ROLLBACK TO forbidden", err);
+    TRY(st);
+    st = restore_sql(run, "RELEASE forbidden", err);
+out:
+    return st;
+}
+
+/* An index is computed as its table's owner. pg_unowned is to get no privileges, so with `drops`
+ * its tables lose the indexes that would need one. Otherwise this reports all such indexes. */
+static enum status find_forbidden_indexes(const struct copy *c, bool drops, struct err *err)
+{
+    struct restore_run *run = c->run;
+    const struct table *t = c->was->table;
+    enum status st = ST_OK;
+
+    for (size_t i = 1; table_has_computed(t) && i < t->n_indexes; i++) {
+        const char *name = t->indexes[i].name;
+        const struct object *staged;
+        const struct index *ix;
+
+        TRY(restore_find_staged(run, t->id, &staged, err));
+        ix = table_index(staged->table, name);
+        if (ix == NULL || owner_may_compute(run, staged, ix))
+            continue;
+        if (!drops)
+            warn(c, arena_printf(&run->mem,
+                                 "cannot be written while it has index %s, whose function its "
+                                 "owner may not execute",
+                                 name));
+        else if (staged->owner == ROLES_UNOWNED_ID)
+            TRY(drop_index(c, staged, name, err));
+    }
+out:
+    return st;
+}
+
+/* The drop of a partitioned table's index takes those of its partitions along. */
+static enum status settle_forbidden_indexes(struct restore_run *run, struct err *err)
+{
+    const struct catalog *then = run->then;
+    enum status st = ST_OK;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+            if (restore_stages_table(run, o))
+                TRY(find_forbidden_indexes(&(struct copy){.run = run, .was = o}, pass == 0, err));
+        }
+    }
+out:
+    return st;
+}
+
 enum status restore_prepare_inert(struct restore_run *run, struct err *err)
 {
     const struct txn_patience how = {.cancel = job_task_stop_flag(run->task)};
@@ -591,8 +678,10 @@ enum status restore_make_inert(struct restore_run *run, struct err *err)
         TRY(make_table_inert(&c, err));
         TRY(restore_keep_audited(run, o, err));
     }
-    if (run->request.kind != RESTORE_DATABASE)
+    if (run->request.kind != RESTORE_DATABASE) {
         TRY(drop_forbidden_triggers(run, err));
+        TRY(settle_forbidden_indexes(run, err));
+    }
 out:
     return st;
 }

@@ -96,13 +96,15 @@ static bool *find_late(struct restore_run *run, const struct catalog *then,
     const struct restore_spec *r = &run->request;
     bool *is_late = arena_zalloc(&run->mem, then->n_objects + 1);
 
-    for (bool has_grown = restore_keeps_names(run); has_grown;) {
+    for (bool has_grown = restore_keeps_names(run) || r->n_schemas > 0; has_grown;) {
         has_grown = false;
         for (size_t i = 0; i < r->n_tables + r->n_objects; i++) {
             const struct object *o = catalog_object_by_id(
                 then, i < r->n_tables ? r->tables[i].source : r->objects[i - r->n_tables]);
             const struct refs some = essential_refs(then, o);
 
+            if (!restore_keeps_names(run) && o->view == NULL)
+                continue;
             if (!is_late[o - then->objects] && (names_late_index(run, then, o, some, today) ||
                                                 restore_needs_late(then, o, some, is_late)))
                 is_late[o - then->objects] = has_grown = true;

@@ -4,7 +4,8 @@
  * An index of a table in use comes back in the transaction that publishes the restored objects, and
  * so does one whose function needs the name of its schema. That transaction therefore also creates
  * the views, materialized views, functions and domains that name such an index, directly or not.
- * These are the late objects. Defaults, checks, triggers and policies wait in the same way.
+ * These are the late objects. Defaults, checks, triggers and policies wait in the same way. In
+ * the copy of a schema, only views are late objects.
  *
  * Thread: the job's.
  */
@@ -48,7 +49,9 @@ const char *restore_closed_policy(struct restore_run *run, const struct catalog 
 /* Runs that if the policy of `d` is still missing. */
 enum status restore_close_missing_policy(struct restore_run *run, const struct catalog *then,
                                          struct dependent d, struct err *err) MRD_CHECKED;
-/* A copy or a database gets nothing more when it is published, so this reports what it lacks. */
+/* table_restore_publish.c: creates the late views of a schema's copy, in the staging area. */
+enum status restore_add_late_views(struct restore_run *run, struct err *err) MRD_CHECKED;
+/* A copy or a database gets no more parts when it is published, so this reports what it lacks. */
 enum status restore_give_up_parts(struct restore_run *run, struct err *err) MRD_CHECKED;
 
 #endif

@@ -380,6 +380,20 @@ static enum status check_policy(const struct published *p, const struct dependen
     return is == NULL ? st : restore_check_columns(p->then, d->item, now, is, &run->mem, err);
 }
 
+/* ALTER DOMAIN cannot validate values inside arrays and rows, but new ones can be checked. */
+static enum status add_unvalidated(struct restore_run *run, const struct dependent *d,
+                                   const char *sql, struct err *err)
+{
+    const char *why = arena_strdup(&run->mem, err->msg);
+    enum status st;
+
+    TRY(restore_sql(run, "ROLLBACK TO dependent", err));
+    TRY(restore_sql(run, arena_printf(&run->mem, "%s NOT VALID", sql), err));
+    restore_warn(run, "%s is restored as NOT VALID: %s", d->shown, why);
+out:
+    return st;
+}
+
 /* A part that no longer holds must not keep the rows from coming back. */
 static enum status add_part(const struct published *p, const struct dependent *d, struct err *err)
 {
@@ -399,6 +413,10 @@ static enum status add_part(const struct published *p, const struct dependent *d
                                     &d->object->table->indexes[d->at], d->now->id, err);
     else
         added = restore_index_sql(run, sql, p->then, d->object->table, NULL, err);
+    if (added == ST_REJECT && d->kind == DEPENDENT_DOMAIN_CHECK &&
+        !d->object->domain->checks[d->at].not_valid &&
+        strcmp(err->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0)
+        added = add_unvalidated(run, d, sql, err);
     if (added == ST_OK && d->kind == DEPENDENT_RULE && d->item->policy != NULL)
         added = check_policy(p, d, err);
     if (added == ST_OK)
@@ -475,8 +493,11 @@ static enum status add_late_object(const struct published *p, const struct objec
                                    struct err *err)
 {
     struct restore_run *run = p->run;
-    const struct dependent d = {.shown = arena_printf(&run->mem, "%s %s", object_noun(o),
-                                                      names_show_full(p->then, o, &run->mem))};
+    const struct catalog *names = restore_keeps_names(run) ? p->then : run->then;
+    const struct dependent d = {
+        .shown =
+            arena_printf(&run->mem, "%s %s", object_noun(o),
+                         names_show_full(names, catalog_object_by_id(names, o->id), &run->mem))};
     enum status st;
 
     TRY(restore_sql(run, "SAVEPOINT dependent", err));
@@ -552,6 +573,14 @@ static enum status add_late_objects(const struct published *p, struct dependents
     }
 out:
     return st;
+}
+
+enum status restore_add_late_views(struct restore_run *run, struct err *err)
+{
+    const struct published p = {
+        .run = run, .then = run->named, .is_late = restore_late_objects(run, run->named)};
+
+    return add_late_objects(&p, &(struct dependents){0}, err);
 }
 
 /* Adds what the staging area could not have, and then what depended on the restored objects. */

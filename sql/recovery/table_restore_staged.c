@@ -439,6 +439,8 @@ static enum status run_last_part(struct restore_run *run, void *arg, struct err 
     enum status st;
 
     TRY(script_run_part(run, part, err));
+    if (!restore_keeps_names(run) && run->request.n_schemas > 0)
+        TRY(restore_add_late_views(run, err));
     if (!restore_keeps_names(run))
         TRY(restore_give_up_parts(run, err));
     if (run->request.inert)

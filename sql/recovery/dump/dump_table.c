@@ -289,6 +289,9 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
                                 : NULL;
     const char *options[9], *zone = partition_zone(d, t), *later = later_indexes(d, t);
     const char *declared = declared_options_text(t->declared, d->mem);
+    /* Without its parent, changes = on would give the table the default history. */
+    const struct table *keeper =
+        parent_key == NULL && t->changes && !t->changes_implied ? place_root(d->catalog, t) : t;
     size_t n = 0;
 
     if (declared != NULL)
@@ -300,8 +303,8 @@ static void put_options(const struct dumper *d, struct buf *out, const struct ta
     if (later != NULL)
         options[n++] =
             arena_printf(d->mem, OPTION_LATER_INDEXES " = %s", dump_literal(later, d->mem));
-    if (table_declares_history(t))
-        options[n++] = arena_printf(d->mem, "history = %s", duration(d, t->history_ns / 1000));
+    if (table_declares_history(keeper))
+        options[n++] = arena_printf(d->mem, "history = %s", duration(d, keeper->history_ns / 1000));
     if (t->cache_lease_ns != 0)
         options[n++] =
             arena_printf(d->mem, "cache_lease = %s", duration(d, t->cache_lease_ns / 1000));
