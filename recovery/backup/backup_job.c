@@ -338,7 +338,8 @@ out:
 static bool is_bad_time(const struct attempt *a, const struct err *why)
 {
     return a->args.order.database != 0 && a->args.order.as_of != 0 &&
-           strcmp(why->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0;
+           (strcmp(why->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0 ||
+            strcmp(why->sqlstate, SQLSTATE_INVALID_CATALOG_NAME) == 0);
 }
 
 static enum status run(void *arg, struct job_task *task, struct err *err)
