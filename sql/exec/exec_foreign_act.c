@@ -441,6 +441,7 @@ static enum status move_child(struct foreign *f, const struct link *l, struct ac
                               const struct datum *fresh, struct err *err)
 {
     const struct child_router *r = l->triggers->moves;
+    const struct func_catalog *session = f->e.env->catalog;
     const struct dml *to = NULL;
     struct datum *row;
     bool done = true;
@@ -450,6 +451,8 @@ static enum status move_child(struct foreign *f, const struct link *l, struct ac
         TRY(open_router(f, l, err));
     row = image_row(r->image, fresh, w->mem);
     TRY(router_by_key(r->router, row, w->mem, &to, err));
+    if (session != NULL && to->table->original->owner != l->child->owner)
+        TRY(session->check_storage(session->arg, to->table->id, err));
     TRY(before_child(a, w, old, NULL, &done, err));
     if (!done)
         return ST_OK;

@@ -433,9 +433,13 @@ static enum status check_quotas(const struct planning *p, struct err *err)
     const struct restore_spec *r = &p->request;
     enum status st = ST_OK;
 
-    for (size_t i = 0; i < r->n_tables && tenancy_may_be_limited(&p->s->tenancy); i++)
-        TRY(tenancy_check_storage(&p->s->tenancy,
-                                  catalog_object_by_id(p->then, r->tables[i].source)->owner, err));
+    for (size_t i = 0; i < r->n_tables && tenancy_may_be_limited(&p->s->tenancy); i++) {
+        const struct object *was = catalog_object_by_id(p->then, r->tables[i].source);
+        const struct object *is =
+            r->kind == RESTORE_REPLACE ? catalog_object_by_id(p->now, r->tables[i].current) : NULL;
+
+        TRY(session_check_tree(p->s, is != NULL ? is : was, err));
+    }
 out:
     return st;
 }

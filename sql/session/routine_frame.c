@@ -13,6 +13,7 @@
 #include "sql/session/called_routines.h"
 #include "sql/session/restriction.h"
 #include "sql/session/session_audit.h"
+#include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
 
 /* Roles */
@@ -80,6 +81,8 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
     } else if (s->env.user != &s->who.shown) { /* a referential action runs as its table's owner */
         routine_assume_role(s, frame, s->env.user->role);
     }
+    const bool could_write = !s->no_writes;
+
     if (f->n_settings > 0)
         frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
     for (size_t i = 0; i < f->n_settings; i++) {
@@ -94,6 +97,8 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
         TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
                               &frame->overrides[frame->n_overrides], err));
         frame->n_overrides++;
+        TRY(session_follow_mode(s, f->settings[i].name, err));
+        frame->forbids_writes = could_write && s->no_writes;
     }
 out:
     return st;
@@ -145,6 +150,8 @@ void routine_leave(struct session *s, enum status st)
     while (frame->n_overrides > 0)
         settings_end_override(s->settings, &frame->overrides[--frame->n_overrides], st == ST_OK);
     free(frame->overrides);
+    if (frame->forbids_writes)
+        s->no_writes = false;
     if (frame->changed_role)
         routine_resume_role(s, frame);
     /* The error may be the routine's refusal to lend its privileges to this caller. */

@@ -17,6 +17,7 @@ struct routine_frame {
     const struct pl_sink *attempt;
     uint64_t write_mark;       /* txn_write_mark() before that statement */
     uint64_t n_hidden_portals; /* those up to this number are another role's */
+    bool forbids_writes;       /* its SET clause has made the transaction read-only */
     bool has_own_portals;      /* it has set that number, and ends the later ones */
 
     /* What the session had before, and gets back. */

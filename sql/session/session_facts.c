@@ -525,9 +525,7 @@ static void each_setting(void *arg,
     settings_each(s->settings, visit_setting, &(struct setting_visit){s, fn, fn_arg});
 }
 
-/* A query is running, so its transaction can only stop writing. It keeps its isolation level, and
- * refuses a stronger one. */
-static enum status follow_mode(struct session *s, const char *name, struct err *err)
+enum status session_follow_mode(struct session *s, const char *name, struct err *err)
 {
     const char *mode = transaction_mode(s, name);
     const char *wanted = settings_get(s->settings, name, NULL);
@@ -551,7 +549,7 @@ static enum status set(void *arg, const char *name, const char *value, bool loca
                        "cannot set parameter \"%s\" while acting as the owner of a table", name);
     routine_mark_attempt(s);
     st = session_set_config(s, name, value, local, err);
-    return st == ST_OK && value != NULL ? follow_mode(s, name, err) : st;
+    return st == ST_OK && value != NULL ? session_follow_mode(s, name, err) : st;
 }
 
 static bool builds_at_commit(void *arg, uint32_t table, uint32_t index)

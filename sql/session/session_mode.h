@@ -26,6 +26,9 @@ static inline bool session_cluster_is_writable(const struct session *s)
 bool session_defaults_to_read_only(const struct session *s);
 /* Returns whether the transaction or the cluster keeps the running statement from writing. */
 bool session_is_read_only(const struct session *s);
+/* Applies a setting that a running query has changed, if it is a mode of the transaction. That can
+ * only stop writing. It keeps its isolation level, and refuses a stronger one (25001). */
+enum status session_follow_mode(struct session *s, const char *name, struct err *err) MRD_CHECKED;
 /* READ ONLY at any time, the others before the first query only (25001). */
 enum status session_set_modes(struct session *s, const struct txn_modes *m,
                               struct err *err) MRD_CHECKED;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/wait_state.h"
 #include "sql/catalog/names.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/limits.h"
@@ -74,6 +75,13 @@ static bool builds_storage(const struct stmt *stmt)
     return stmt_has(stmt, STMT_BUILDS_STORAGE);
 }
 
+/* One full partition must not keep others from being attached. */
+static bool adds_to_all_rows(const struct stmt *stmt)
+{
+    return stmt->kind != STMT_ALTER_TABLE ||
+           stmt->alter_table->actions[0].kind != ALTER_ATTACH_PARTITION;
+}
+
 /* The rows of an interleaved table count for the owner of its outermost parent. */
 static enum status check_owners(struct session *s, const struct object *o, struct err *err)
 {
@@ -84,6 +92,20 @@ static enum status check_owners(struct session *s, const struct object *o, struc
     if (st != ST_OK || outermost == NULL || outermost->owner == o->owner)
         return st;
     return tenancy_check_storage(&s->tenancy, outermost->owner, err);
+}
+
+enum status session_check_tree(struct session *s, const struct object *table, struct err *err)
+{
+    const struct partitioning *p = table->table->partitioning;
+    enum status st = check_owners(s, table, err);
+
+    for (size_t i = 0; st == ST_OK && p != NULL && i < p->n; i++) {
+        const struct object *partition = catalog_object_by_id(s->catalog, p->items[i].table);
+
+        if (partition != NULL && partition->table != NULL)
+            st = session_check_tree(s, partition, err);
+    }
+    return st;
 }
 
 enum status session_check_building(struct session *s, const struct stmt *stmt, struct err *err)
@@ -101,7 +123,7 @@ enum status session_check_building(struct session *s, const struct stmt *stmt, s
     /* An operator may still repair the table, and other roles are told that it is not theirs. */
     if (o != NULL && o->table != NULL && !catalog_is_temp(o->id) && !s->env.user->superuser &&
         rights_owns(s->catalog, s->who.shown.role, o))
-        TRY(check_owners(s, o, err));
+        TRY(adds_to_all_rows(stmt) ? session_check_tree(s, o, err) : check_owners(s, o, err));
 out:
     return st;
 }

@@ -13,7 +13,11 @@ struct session;
 enum status session_check_building(struct session *s, const struct stmt *stmt,
                                    struct err *err) MRD_CHECKED;
 
-/* Call these four only if tenancy_may_be_limited(). */
+/* Call these five only if tenancy_may_be_limited(). */
+/* Returns 53400 if a role that pays for the table or one of its partitions has no storage left. The
+ * table may be of an earlier time; its parents and partitions are those of today. */
+enum status session_check_tree(struct session *s, const struct object *table,
+                               struct err *err) MRD_CHECKED;
 /* Waits for the tenant's share of CPU before a client's text is parsed. Returns 53400 above it. */
 enum status session_check_parsing(struct session *s, const char *text, struct err *err) MRD_CHECKED;
 /* Waits for the tenant's share of CPU before a statement. Returns 53400 above a quota. */

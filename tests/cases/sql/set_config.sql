@@ -38,3 +38,28 @@ BEGIN READ ONLY;
 SELECT set_config('transaction_read_only', 'off', true);
 ROLLBACK;
 DROP TABLE set_config_rows;
+-- A routine's SET clause makes the transaction read-only for the call.
+CREATE TABLE set_clause_rows (a int);
+CREATE FUNCTION set_clause_report(q text) RETURNS text LANGUAGE plpgsql
+    SET transaction_read_only = on
+    AS $$BEGIN EXECUTE q; RETURN current_setting('transaction_read_only'); END$$;
+CREATE PROCEDURE set_clause_write() LANGUAGE sql SET transaction_read_only = on
+    AS 'INSERT INTO set_clause_rows VALUES (1)';
+CREATE FUNCTION set_clause_mode() RETURNS text LANGUAGE sql SET transaction_read_only = on
+    AS $$SELECT current_setting('transaction_read_only')$$;
+SELECT set_clause_report('INSERT INTO set_clause_rows VALUES (1)');
+SELECT set_clause_report('CREATE TABLE set_clause_other ()');
+CALL set_clause_write();
+BEGIN;
+INSERT INTO set_clause_rows SELECT length(set_clause_report('TABLE set_clause_rows'));
+SELECT set_clause_mode(), current_setting('transaction_read_only');
+INSERT INTO set_clause_rows VALUES (3);
+COMMIT;
+DO $$BEGIN
+    CALL set_clause_write();
+EXCEPTION WHEN read_only_sql_transaction THEN
+    INSERT INTO set_clause_rows VALUES (4);
+END$$;
+SELECT a FROM set_clause_rows ORDER BY a;
+DROP ROUTINE set_clause_report, set_clause_write, set_clause_mode;
+DROP TABLE set_clause_rows;
