@@ -12,6 +12,7 @@
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/published_tables.h"
+#include "sql/catalog/role_cycles.h"
 #include "sql/catalog/snapshot.h"
 #include "storage/cluster/store_version.h"
 #include "txn/admin/version.h"
@@ -705,8 +706,10 @@ static enum status seal(const struct seal *s, struct txn *t, struct err *err)
     TRY(txn_schema_latest(s->space, s->how, &lease, err));
     TRY(catalog_cache_current(s->cache, s->how, &lease, &last, err));
     TRY(definitions_check_writes(last, &w, s->definitions_max, err));
-    if (is_ordinary)
+    if (is_ordinary) {
         TRY(published_tables_check(txn_cluster_version(s->space), last, &w, &mem, err));
+        TRY(role_cycles_check(last, &w, &mem, err));
+    }
     TRY(put_mark(t, last, &w, s, err));
     TRY(last_names_seal(t, &mem, err));
     TRY(cache_stamps_write(s->space, t, &(struct stamped_change){last, &w, !is_ordinary}, s->how,

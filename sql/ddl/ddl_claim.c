@@ -12,14 +12,17 @@
  * A change of privileges or of a role's attributes breaks nothing that depends on the object. So
  * it only shares the rows that it writes, and is kept apart from others of its kind by a twin of
  * each row. A role can thus not hold it off by an open transaction that has merely used the object.
+ * Every write of a role that remains is of this kind, and ddl_role_locks.h protects its readers.
  */
 #include "base/check.h"
 #include "sql/catalog/definition_size.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/roles.h"
 #include "sql/catalog/snapshot.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_partition.h"
 #include "sql/ddl/ddl_replication.h"
+#include "sql/ddl/ddl_role_locks.h"
 #include "sql/ddl/dry_run_hooks.h"
 #include "txn/admin/version.h"
 
@@ -255,60 +258,76 @@ static catalog_row twin_of(const struct change *c, catalog_row row)
     return row_is_name(row) ? row ^ UINT32_MAX : row_of_name((uint32_t)own_row(c, row), "\1rights");
 }
 
-/* Turns the rows that a change of rights writes into their twins, and shares the rows instead. It
- * also shares the twins of what it has read, so that two grants cannot close a cycle of roles. A
- * setting grants nothing, and any role may store one for itself in any database. A grant on an
- * object stays valid whatever becomes of the privileges on its schema. */
-static void take_twins(struct change *c, const struct catalog *all, struct uses *io_writes)
+/* A change of rights shares the twins of what it has read, so that its author keeps the right to
+ * make it. A setting grants nothing, and any role may store one for itself in any database. A grant
+ * on an object stays valid whatever becomes of the privileges on its schema, or of the roles. */
+static void share_twins_of_seen(struct change *c, const struct catalog *all)
 {
     struct uses *seen = &c->claims->seen;
-    struct uses twins = {.lists = true};
     const struct stmt *s = c->env->stmt;
-    size_t n_seen = s->kind == STMT_ROLE && s->role->act == ROLE_SETTING ? 0 : seen->n;
+    size_t n_seen = seen->n;
 
+    if (s->kind == STMT_ROLE && (s->role->act == ROLE_SETTING || ddl_has_role_locks(c)))
+        return;
     for (size_t i = 0; i < n_seen; i++) {
         catalog_row row = seen->rows[i];
         const struct object *o = row_is_name(row) ? NULL : catalog_object_by_id(all, (uint32_t)row);
+        bool is_role = !row_is_name(row) && roles_by_id(all, (uint32_t)row) != NULL;
 
         if (row == CATALOG_PUBLIC || (o != NULL && o->kind == OBJECT_SCHEMA))
             continue;
-        if (o == NULL || o->kind != OBJECT_ROLE || s->kind == STMT_ROLE)
+        if (!is_role || s->kind == STMT_ROLE)
             uses_add(seen, twin_of(c, row));
     }
+}
+
+/* Turns the rows that a change of rights writes into their twins, and shares the rows instead. */
+static void take_twins(struct change *c, struct uses *io_writes)
+{
+    struct uses twins = {.lists = true};
+
     for (size_t i = 0; i < io_writes->n; i++) {
-        uses_add(seen, io_writes->rows[i]);
+        uses_add(&c->claims->seen, io_writes->rows[i]);
         uses_add(&twins, twin_of(c, io_writes->rows[i]));
     }
     uses_fini(io_writes);
     *io_writes = twins;
 }
 
-/* Of what DROP ROLE writes, the members remain, and only lose privileges. */
-static void take_twins_of_members(struct change *c, const struct catalog_writes *w,
-                                  struct uses *io_writes)
+/* The same for the roles that are written and remain. Definitions hold a role's id, so a rename
+ * conflicts only with changes that use its new name. A predefined role has its name before its
+ * first write. */
+static enum status take_twins_of_roles(struct change *c, const struct catalog *all,
+                                       const struct catalog_writes *w, struct uses *io_writes,
+                                       struct err *err)
 {
-    uses_clear(io_writes);
+    struct uses remaining = {.lists = true}, rows = {.lists = true};
+    enum status st = ST_OK;
+
     for (size_t i = 0; i < w->n; i++) {
-        uint32_t id = w->items[i].id;
+        const struct object *was = roles_by_id(all, w->items[i].id);
+        struct object is;
 
-        uses_add(&c->claims->seen, id);
-        uses_add(io_writes, w->items[i].gone ? id : twin_of(c, id));
+        if (was == NULL || w->items[i].gone)
+            continue;
+        TRY(object_decode(w->items[i].row, c->mem, &is, err));
+        uses_add(&remaining, was->id);
+        uses_add(&remaining, row_of_name(CATALOG_ROLES, was->name));
+        uses_add(&c->claims->seen, was->id);
+        uses_add(&rows, twin_of(c, was->id));
+        ddl_add_role_locks(was, &is, &rows);
     }
-}
-
-/* Definitions hold a role's id, so only changes that use one of its two names conflict. */
-static void take_twin_of_renamed(struct change *c, struct uses *io_writes)
-{
-    struct uses rows = {.lists = true};
-
     for (size_t i = 0; i < io_writes->n; i++) {
-        catalog_row row = io_writes->rows[i];
-
-        uses_add(&c->claims->seen, row);
-        uses_add(&rows, row_is_name(row) ? row : twin_of(c, row));
+        if (!uses_has(&remaining, io_writes->rows[i]))
+            uses_add(&rows, io_writes->rows[i]);
     }
     uses_fini(io_writes);
     *io_writes = rows;
+    rows = (struct uses){0};
+out:
+    uses_fini(&rows);
+    uses_fini(&remaining);
+    return st;
 }
 
 enum status ddl_claim_all(struct change *c, struct err *err)
@@ -328,11 +347,11 @@ enum status ddl_claim_all(struct change *c, struct err *err)
         dry_run_note(c->env->dry_run, "All statements pause while the change commits.");
     TRY(find_database(c, all, &w, &database, err));
     if (changes_only_rights(s))
-        take_twins(c, all, &changed);
-    else if (s != NULL && s->kind == STMT_ROLE && s->role->act == ROLE_DROP)
-        take_twins_of_members(c, &w, &changed);
-    else if (s != NULL && s->kind == STMT_ROLE && s->role->act == ROLE_RENAME)
-        take_twin_of_renamed(c, &changed);
+        share_twins_of_seen(c, all);
+    if (s != NULL && s->kind == STMT_ROLE && s->role->act != ROLE_SETTING)
+        TRY(take_twins_of_roles(c, all, &w, &changed, err));
+    else if (changes_only_rights(s))
+        take_twins(c, &changed);
     TRY(claim(c, &changed, changes_only_rights(s), database, err));
 out:
     uses_fini(&changed);

@@ -7,6 +7,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/shared_names.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/ddl/ddl_role_locks.h"
 #include "sql/types/timestamp.h"
 
 static const struct func_user *user_of(const struct change *c)
@@ -100,6 +101,22 @@ static size_t find_membership(const struct role *member, uint32_t role)
     return i;
 }
 
+/* Asks without locking the groups on the way, whose drop would otherwise hold up the change. */
+static bool ask_unlocked(const struct change *c,
+                         bool (*ask)(const struct catalog *, uint32_t member, uint32_t role),
+                         uint32_t member, uint32_t role)
+{
+    struct uses *watching;
+    bool answer;
+
+    if (!ddl_has_role_locks(c))
+        return ask(c->catalog, member, role);
+    watching = ddl_begin_search(c);
+    answer = ask(c->catalog, member, role);
+    ddl_end_search(c, watching);
+    return answer;
+}
+
 /* A copy with room for one more. */
 static struct role_membership *own_memberships(struct change *c, const struct role *r)
 {
@@ -116,7 +133,8 @@ static enum status let_in(struct change *c, const struct object *role, const str
     if (role->id == ROLES_DATABASE_OWNER_ID)
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
                        "role \"%s\" cannot have explicit members", role->name);
-    if (roles_is_member(c->catalog, role->id, member->id))
+    /* The commit finds a cycle that a concurrent grant closes (role_cycles.h). */
+    if (ask_unlocked(c, roles_is_member, role->id, member->id))
         return err_set(err, ST_REJECT, SQLSTATE_INVALID_GRANT_OPERATION,
                        "role \"%s\" is a member of role \"%s\"", role->name, member->name);
     if (i < now.n_of && (!admin || of[i].admin)) {
@@ -156,11 +174,17 @@ static enum status put_out(struct change *c, const struct object *role, const st
 static enum status check_may_grant(const struct change *c, const struct object *role,
                                    struct err *err)
 {
-    if (role_has(role, ROLE_SUPERUSER) && !is_super(c))
+    if (is_super(c))
+        return ST_OK;
+    if (role_has(role, ROLE_SUPERUSER))
         return deny(err, "must be superuser to alter superusers");
-    if (!may_create(c) && !roles_may_grant(c->catalog, runs_it(c)->id, role->id))
+    ddl_rely_on_attributes(c, role->id);
+    if (may_create(c))
+        return ST_OK;
+    if (!ask_unlocked(c, roles_may_grant, runs_it(c)->id, role->id))
         return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                        "must have admin option on role \"%s\"", role->name);
+    ddl_rely_on_admin_option(c, runs_it(c)->id, role->id);
     return ST_OK;
 }
 
@@ -504,6 +528,8 @@ enum status ddl_role(struct change *c, const void *stmt, struct err *err)
 
     if (runs_it(c) == NULL) /* it was dropped meanwhile */
         return deny(err, "permission denied");
+    if (s->act == ROLE_ALTER || s->act == ROLE_GRANT || s->act == ROLE_REVOKE)
+        ddl_rely_on_attributes(c, runs_it(c)->id);
     switch (s->act) {
     case ROLE_CREATE:
         return create(c, s, err);

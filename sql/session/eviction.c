@@ -40,16 +40,45 @@ static bool is_loser(const struct catalog *c, const struct role_names *losers, u
     return false;
 }
 
-/* `holder` is the transaction for which the statement has waited. */
-static bool is_in_the_way(const struct catalog *c, const struct stmt *stmt, struct txn_id holder,
-                          const struct activity_session *other)
+/* Whoever manages a group can lock any role's descriptor, by making that role a member. */
+static bool is_superusers_role_change(const struct session *s, const struct stmt *stmt)
 {
+    const struct role_stmt *r = stmt->kind == STMT_ROLE ? stmt->role : NULL;
+
+    if (r == NULL || s->env.user == NULL || !s->env.user->superuser)
+        return false;
+    return r->act == ROLE_ALTER || r->act == ROLE_GRANT || r->act == ROLE_REVOKE ||
+           (r->act == ROLE_CREATE && r->members.n + r->admins.n > 0);
+}
+
+/* The other lock that a change waits for is the global one, which only a commit holds. */
+static bool is_about_catalog_row(const struct conflict *conflict)
+{
+    struct buf prefix = {0};
+    bool is;
+
+    catalog_system_prefix(&prefix, CATALOG_TABLE_CLAIMS);
+    is = bytes_starts(bytes_of(conflict->key, conflict->len), buf_bytes(&prefix));
+    buf_fini(&prefix);
+    return is;
+}
+
+/* `conflict` is what the statement has waited for. */
+static bool is_in_the_way(const struct session *s, const struct stmt *stmt,
+                          const struct conflict *conflict, const struct activity_session *other)
+{
+    const struct catalog *c = s->catalog;
+
     if (other->txn.start == 0 || other->txn_reads)
         return false;
     if (displaces_database(stmt))
         return other->database != 0 &&
                other->database == catalog_database(c, stmt->database->name.name);
-    return txn_id_eq(other->txn, holder) && is_loser(c, losers_of(stmt), other->role);
+    if (!txn_id_eq(other->txn, conflict->by))
+        return false;
+    if (is_superusers_role_change(s, stmt) && is_about_catalog_row(conflict))
+        return !roles_is_superuser(c, other->role);
+    return losers_of(stmt) != NULL && is_loser(c, losers_of(stmt), other->role);
 }
 
 static void terminate(struct session *s, const struct activity_session *other, struct arena *mem)
@@ -83,7 +112,7 @@ static bool evict(struct session *s, const struct stmt *stmt, const struct err *
     for (size_t i = 0; i < all.n_sessions; i++) {
         const struct activity_session *other = &all.sessions[i];
 
-        if (!is_in_the_way(s->catalog, stmt, conflict.by, other) ||
+        if (!is_in_the_way(s, stmt, &conflict, other) ||
             session_check_signal(s, other, true, NULL) != ST_OK)
             continue;
         end_session(s, other, &mem);
@@ -96,10 +125,12 @@ static bool evict(struct session *s, const struct stmt *stmt, const struct err *
 static enum status run_evicting(struct session *s, const struct ddl_env *env,
                                 const struct stmt *stmt, tstamp *out_ts, struct err *err)
 {
+    bool evicts =
+        displaces_database(stmt) || losers_of(stmt) != NULL || is_superusers_role_change(s, stmt);
     struct ddl_env brief = *env;
 
     brief.lock_timeout_ns = GRACE_MS * (int64_t)NS_PER_MS;
-    if ((!displaces_database(stmt) && losers_of(stmt) == NULL) || err == NULL ||
+    if (!evicts || err == NULL ||
         (env->lock_timeout_ns != 0 && env->lock_timeout_ns <= brief.lock_timeout_ns))
         return ddl_run(env, stmt, out_ts, err);
     for (int i = 0; i < ROUNDS_MAX; i++) {

@@ -1,9 +1,10 @@
 /*
  * eviction.h - schema changes that a session must not be able to hold off.
  *
- * An open transaction could put off the drop of its database, or the removal of its own role's
- * privileges, for as long as it likes. So after a second such a change ends the sessions in its
- * way, as far as pg_terminate_backend() could. Thread: the session's.
+ * An open transaction could put off the drop of its database, the removal of its own role's
+ * privileges, or a superuser's change of any role, for as long as it likes. So after a second such
+ * a change ends the sessions in its way, as far as pg_terminate_backend() could. Thread: the
+ * session's.
  */
 #ifndef MRD_SQL_SESSION_EVICTION_H
 #define MRD_SQL_SESSION_EVICTION_H
