@@ -122,6 +122,9 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
                                     .stmt_us = s->env.stmt_us,
                                     .watch_mark = subscriber_mark(s->subscriber)};
     routine_mark_attempt(s);
+    /* The routine may change the default, but not for the statement that has called it. */
+    if (frame->outer == NULL && s->state == SESSION_IDLE && session_defaults_to_read_only(s))
+        s->no_writes = true;
     s->routines.frame = frame;
     if (s->env.user->role != s->who.shown.role) /* a table's owner acts */
         routine_separate_cursors(s);

@@ -75,11 +75,14 @@ static bool builds_storage(const struct stmt *stmt)
     return stmt_has(stmt, STMT_BUILDS_STORAGE);
 }
 
-/* One full partition must not keep others from being attached. */
-static bool adds_to_all_rows(const struct stmt *stmt)
+/* ATTACH builds indexes only for the new partition. */
+static const struct qual_name *growing_table(const struct stmt *stmt)
 {
-    return stmt->kind != STMT_ALTER_TABLE ||
-           stmt->alter_table->actions[0].kind != ALTER_ATTACH_PARTITION;
+    if (stmt->kind != STMT_ALTER_TABLE)
+        return stmt->kind == STMT_CREATE_INDEX ? &stmt->create_index->table : NULL;
+    const struct alter_action *first = &stmt->alter_table->actions[0];
+
+    return first->kind == ALTER_ATTACH_PARTITION ? &first->partition : &stmt->alter_table->table;
 }
 
 /* The rows of an interleaved table count for the owner of its outermost parent. */
@@ -116,14 +119,12 @@ enum status session_check_building(struct session *s, const struct stmt *stmt, s
     if (!tenancy_may_be_limited(&s->tenancy) || !builds_storage(stmt))
         return ST_OK;
     TRY(tenancy_check_storage(&s->tenancy, s->who.shown.role, err));
-    if (stmt->kind == STMT_ALTER_TABLE)
-        o = names_find(s->catalog, s->env.path, &stmt->alter_table->table);
-    else if (stmt->kind == STMT_CREATE_INDEX)
-        o = names_find(s->catalog, s->env.path, &stmt->create_index->table);
+    if (growing_table(stmt) != NULL)
+        o = names_find(s->catalog, s->env.path, growing_table(stmt));
     /* An operator may still repair the table, and other roles are told that it is not theirs. */
     if (o != NULL && o->table != NULL && !catalog_is_temp(o->id) && !s->env.user->superuser &&
         rights_owns(s->catalog, s->who.shown.role, o))
-        TRY(adds_to_all_rows(stmt) ? session_check_tree(s, o, err) : check_owners(s, o, err));
+        TRY(session_check_tree(s, o, err));
 out:
     return st;
 }

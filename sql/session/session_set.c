@@ -22,6 +22,9 @@ static enum status set_characteristics(struct session *s, const struct txn_modes
 {
     enum status st = ST_OK;
 
+    if (m->as_of != NULL)
+        return err_set(err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "AS OF SYSTEM TIME must be specified in BEGIN or in a SELECT");
     if (m->isolation != ISOLATION_UNSET)
         TRY(settings_set(s->settings, "default_transaction_isolation", isolation_name(m->isolation),
                          false, session_in_block(s), err));
@@ -194,6 +197,8 @@ enum status session_set_stmt(struct session *s, const struct set_stmt *t, char *
     enum status st = ST_OK;
 
     arena_init(&mem, 0);
+    if (s->txn != NULL) /* a new default is for the next transaction */
+        s->isolation = session_isolation(s);
     switch (t->set) {
     case SET_VALUE:
         value = deparse_setting(t->name, &t->values, &mem);
@@ -253,8 +258,8 @@ enum status session_check_setting(struct session *s, const struct set_stmt *t, s
 }
 
 /* An ordinary owner's defaults must not make a superuser's load fail or lose its residencies, nor
- * make another role's session count as a load. `role` is NULL for a client that is trusted without
- * one. */
+ * make another role's session count as a load or a dump. `role` is NULL for a client that is
+ * trusted without one. */
 static bool ignores_default(const struct catalog *c, const struct object *database,
                             const struct object *role, const char *name)
 {
@@ -262,7 +267,7 @@ static bool ignores_default(const struct catalog *c, const struct object *databa
 
     if (database == NULL || database->owner == 0 || roles_is_superuser(c, database->owner))
         return false;
-    if (strcasecmp(name, "check_function_bodies") == 0)
+    if (strcasecmp(name, "check_function_bodies") == 0 || strcasecmp(name, "application_name") == 0)
         return is_superuser || !roles_has_rights_of(c, role->id, database->owner);
     return is_superuser && strcasecmp(name, "include_placement") == 0;
 }
@@ -347,7 +352,7 @@ void session_begin_settings(struct session *s, const char *application_name)
     }
     if (same_text(application_name, "pg_dump"))
         keep_dump_loadable(s);
-    if (application_name != NULL) {
+    if (application_name != NULL && application_name[0] != '\0') {
         settings_name_program(s->settings, application_name);
         session_forget_default(s, "application_name");
     }

@@ -135,6 +135,19 @@ enum status session_set_modes(struct session *s, const struct txn_modes *m, stru
     return ST_OK;
 }
 
+/* Drivers send a BEGIN of their own before the application's, whose modes still apply. A weaker
+ * level than the one in use is met already. */
+static enum status begin_again(struct session *s, struct txn_modes m, struct err *err)
+{
+    session_notice(s, SQLSTATE_ACTIVE_SQL_TRANSACTION, "WARNING",
+                   "there is already a transaction in progress");
+    if ((s->touched || s->n_savepoints > 0) && m.isolation < session_isolation(s))
+        m.isolation = ISOLATION_UNSET;
+    if (m.isolation == ISOLATION_UNSET && m.access == ACCESS_UNSET && m.as_of == NULL)
+        return ST_OK;
+    return session_set_modes(s, &m, err);
+}
+
 /* What came before in the same text, or since the last Sync, becomes a part of the block. */
 static enum status do_begin(struct session *s, const struct txn_modes *m, struct err *err)
 {
@@ -142,11 +155,8 @@ static enum status do_begin(struct session *s, const struct txn_modes *m, struct
     tstamp at = s->batch.read_ts;
     enum status st = ST_OK;
 
-    if (s->state == SESSION_IN_TXN) {
-        session_notice(s, SQLSTATE_ACTIVE_SQL_TRANSACTION, "WARNING",
-                       "there is already a transaction in progress");
-        return ST_OK;
-    }
+    if (s->state == SESSION_IN_TXN)
+        return begin_again(s, modes, err);
     s->batch.kept = true;
     if (s->batch.stream && s->mode == TXN_READ_ONLY)
         session_rollback_own(s); /* a snapshot, which nothing can be written to */
@@ -161,6 +171,7 @@ static enum status do_begin(struct session *s, const struct txn_modes *m, struct
         TRY(time_of_modes(s, &modes, &at, err));
         TRY(begin_at(s, modes.access == ACCESS_READ_ONLY, at, err));
     }
+    s->isolation = session_isolation(s); /* a later default is for the next transaction */
     s->state = SESSION_IN_TXN;
 out:
     return st;

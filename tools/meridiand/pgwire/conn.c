@@ -678,6 +678,8 @@ static enum status apply_options(struct conn *c, struct session *s, const char *
             return err_set(err, ST_REJECT, SQLSTATE_PROTOCOL_VIOLATION,
                            "start-up options must be of the form -c name=value");
         *value = '\0';
+        for (char *dash = strchr(word, '-'); dash != NULL; dash = strchr(dash, '-'))
+            *dash = '_';
         TRY(c->f->opts.backend->set(s, word, value + 1, err));
     }
 out:

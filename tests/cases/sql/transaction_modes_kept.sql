@@ -1,0 +1,41 @@
+-- A transaction keeps its modes when the defaults change, and a second BEGIN can set them.
+CREATE TABLE kept_modes (a int);
+SET default_transaction_isolation = 'read committed';
+BEGIN;
+SET default_transaction_isolation = serializable;
+SHOW transaction_isolation;
+TABLE kept_modes;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+ROLLBACK;
+BEGIN;
+SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+SELECT current_setting('transaction_isolation');
+COMMIT AND CHAIN;
+SHOW transaction_isolation;
+COMMIT;
+SHOW transaction_isolation;
+SELECT count(*) FROM kept_modes \; SET default_transaction_isolation = 'read committed' \; SHOW transaction_isolation;
+SHOW transaction_isolation;
+BEGIN;
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+SHOW transaction_isolation;
+START TRANSACTION READ ONLY;
+DELETE FROM kept_modes;
+ROLLBACK;
+BEGIN;
+TABLE kept_modes;
+BEGIN;
+BEGIN ISOLATION LEVEL READ COMMITTED;
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+ROLLBACK;
+CREATE FUNCTION kept_modes_write() RETURNS int LANGUAGE plpgsql
+    SET default_transaction_read_only = off
+    AS 'BEGIN INSERT INTO kept_modes VALUES (1); RETURN 1; END';
+SET default_transaction_read_only = on;
+SELECT kept_modes_write();
+DO 'BEGIN SET LOCAL default_transaction_read_only = off; INSERT INTO kept_modes VALUES (2); END';
+DO 'BEGIN SET default_transaction_read_only = off; COMMIT; INSERT INTO kept_modes VALUES (3); END';
+SELECT kept_modes_write();
+SELECT a FROM kept_modes ORDER BY a;
+DROP FUNCTION kept_modes_write;
+DROP TABLE kept_modes;
