@@ -34,10 +34,12 @@ static const char *lack_of_references(const struct catalog *c, const struct tabl
 }
 
 static const char *widen_references(const struct catalog *c, const struct table *t,
-                                    const char *record, struct arena *mem)
+                                    const char *record, struct guard_naming naming,
+                                    struct arena *mem)
 {
     size_t awaited = strtoul(record, NULL, 10), present = count_references(c, t);
 
+    (void)naming;
     return awaited + present > 0 ? arena_printf(mem, "%zu", awaited > present ? awaited : present)
                                  : NULL;
 }
@@ -87,13 +89,17 @@ static struct guards guards_parse(const char *record, size_t n_max, struct arena
 struct walk {
     const struct catalog *catalog;
     const struct table *root;
+    struct guard_naming naming;
     struct uses deleted, updated;
     struct guards found;
 };
 
 static void note_guard(struct walk *w, const char *kind, const struct table *of)
 {
-    char *item = arena_printf(w->found.mem, "%s:%s", kind, of->id == w->root->id ? "" : of->name);
+    const char *name = of->id == w->root->id       ? ""
+                       : w->naming.name_of != NULL ? w->naming.name_of(w->naming.arg, of)
+                                                   : of->name;
+    char *item = arena_printf(w->found.mem, "%s:%s", kind, name);
 
     for (char *comma = strchr(item, ','); comma != NULL; comma = strchr(comma, ','))
         *comma = '_';
@@ -138,9 +144,10 @@ static void visit(struct walk *w, uint32_t id, enum trigger_event event)
     note_references(w, t, event == TRIGGER_DELETE);
 }
 
-static struct guards guards_of(const struct catalog *c, const struct table *t, struct arena *mem)
+static struct guards guards_of(const struct catalog *c, const struct table *t,
+                               struct guard_naming naming, struct arena *mem)
 {
-    struct walk w = {c, t, .deleted.lists = true, .updated.lists = true, .found.mem = mem};
+    struct walk w = {c, t, naming, .deleted.lists = true, .updated.lists = true, .found.mem = mem};
 
     uses_add(&w.deleted, t->id);
     for (size_t i = 0; i < w.deleted.n; i++)
@@ -190,17 +197,18 @@ static bool is_list_of_guards(const char *record, struct arena *mem)
 static const char *lack_of_guards(const struct catalog *c, const struct table *t,
                                   const char *record, struct arena *mem)
 {
-    const struct guards present = guards_of(c, t, mem);
+    const struct guards present = guards_of(c, t, (struct guard_naming){0}, mem);
     const struct guards missing = guards_without(guards_parse(record, present.n + 1, mem), present);
 
     return missing.n > 0 ? arena_printf(mem, "lacks %s", missing.items[0]) : NULL;
 }
 
 static const char *widen_guards(const struct catalog *c, const struct table *t, const char *record,
-                                struct arena *mem)
+                                struct guard_naming naming, struct arena *mem)
 {
-    struct guards all = guards_of(c, t, mem);
-    const struct guards missing = guards_without(guards_parse(record, SIZE_MAX, mem), all);
+    const struct guards present = guards_of(c, t, (struct guard_naming){0}, mem);
+    const struct guards missing = guards_without(guards_parse(record, SIZE_MAX, mem), present);
+    struct guards all = naming.name_of != NULL ? guards_of(c, t, naming, mem) : present;
     struct buf text = {0};
 
     for (size_t i = 0; i < missing.n; i++)
@@ -240,7 +248,7 @@ const char *expiry_lack(const struct expiry_wait *w, const struct catalog *c, co
 }
 
 const char *expiry_expected(const struct expiry_wait *w, const struct catalog *c,
-                            const struct table *t, struct arena *mem)
+                            const struct table *t, struct guard_naming naming, struct arena *mem)
 {
-    return w->widen(c, t, expiry_recorded(w, c, t), mem);
+    return w->widen(c, t, expiry_recorded(w, c, t), naming, mem);
 }

@@ -10,7 +10,8 @@
  *
  * A guard is known by its kind and the name of its table, as in "key:orders". So one that is
  * created again by hand counts, and a new one of another table does not. The table's own have no
- * name, because it may be restored under another. Pure functions over a snapshot.
+ * name, because it may be restored under another. A restore follows the renames of other tables.
+ * Pure functions over a snapshot.
  */
 #ifndef MRD_SQL_CATALOG_EXPIRY_WAIT_H
 #define MRD_SQL_CATALOG_EXPIRY_WAIT_H
@@ -22,6 +23,12 @@
 #define AWAITED_REFERENCES_OBJECT "k0"
 #define AWAITED_GUARDS_OBJECT     "k0guards"
 
+/* Gives the name that a table will have where a record is applied. Zeroed, each keeps its own. */
+struct guard_naming {
+    const char *(*name_of)(void *arg, const struct table *t);
+    void *arg;
+};
+
 struct expiry_wait {
     const char *option, *object;
     const char *hint;    /* for a value that is not valid */
@@ -32,7 +39,7 @@ struct expiry_wait {
                         struct arena *mem);
     /* Returns a record of this one and of what the table has, or NULL if that is empty. */
     const char *(*widen)(const struct catalog *c, const struct table *t, const char *record,
-                         struct arena *mem);
+                         struct guard_naming naming, struct arena *mem);
 };
 
 enum { WAIT_FOR_REFERENCES, WAIT_FOR_GUARDS, EXPIRY_WAITS };
@@ -46,6 +53,6 @@ const char *expiry_lack(const struct expiry_wait *w, const struct catalog *c, co
                         struct arena *mem);
 /* Returns the record that a restored copy of the table must have, or NULL. */
 const char *expiry_expected(const struct expiry_wait *w, const struct catalog *c,
-                            const struct table *t, struct arena *mem);
+                            const struct table *t, struct guard_naming naming, struct arena *mem);
 
 #endif

@@ -127,6 +127,20 @@ static bool may_execute(void *arg, uint32_t role, const struct object *function)
                 : rights_check(run->named, role, function, RIGHT_EXECUTE, NULL)) == ST_OK;
 }
 
+/* A table that is not restored has its guards, or gets them back, under the name of today. */
+static const char *guard_name(void *arg, const struct table *t)
+{
+    const struct staged *g = arg;
+    struct restore_run *run = g->run;
+    const struct object *was = catalog_object_by_id(run->then, t->id);
+    const struct object *is =
+        run->request.kind == RESTORE_TABLES && !restore_creates(&run->request, run->then, was)
+            ? dependent_counterpart(&run->request, run->then, g->today, was, &run->mem)
+            : NULL;
+
+    return is != NULL ? is->name : t->name;
+}
+
 static bool is_copy(const struct restore_run *run)
 {
     return run->request.kind == RESTORE_TABLES &&
@@ -145,6 +159,7 @@ static void print_all(struct staged *g)
     o.catalog = run->named;
     o.emit = add_statement;
     o.may_execute = may_execute;
+    o.guard_name = guard_name;
     o.postpones_table_parts |= is_copy(run); /* see omit_detail() */
     o.skipped = r->skipped;
     o.n_skipped = r->n_skipped;

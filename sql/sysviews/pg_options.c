@@ -251,7 +251,8 @@ static void add_table(struct options *o, const struct object *table)
         add_span(o, "ttl", t->ttl_us);
         add(o, "ttl_column", t->columns[table_column_of_id(t, t->ttl_column)].name);
         for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
-            const char *record = expiry_expected(w, o->from.catalog, t, o->from.mem);
+            const char *record =
+                expiry_expected(w, o->from.catalog, t, (struct guard_naming){0}, o->from.mem);
 
             if (record != NULL)
                 add(o, w->option, record);

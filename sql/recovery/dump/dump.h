@@ -67,6 +67,8 @@ struct dump_options {
     bool distrusts_code;        /* every index that runs a user's code is a DUMP_LATE_INDEX */
     /* So is one with a function that its table's owner may not run. Gets `arg`; may be NULL. */
     bool (*may_execute)(void *arg, uint32_t role, const struct object *function);
+    /* The name by which an expiry waits for a guard of that table. Gets `arg`; may be NULL. */
+    const char *(*guard_name)(void *arg, const struct table *t);
     /* Leaves out foreign keys to tables that are not printed, and interleaving in such tables. */
     bool omit_outside_parents;
     /* Ids of objects that are left out, with the foreign keys to them. Nothing may need them. */

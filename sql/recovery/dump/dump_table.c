@@ -755,6 +755,7 @@ void dump_attach(const struct dumper *d, const struct object *o)
 void dump_expiry(const struct dumper *d, const struct object *o)
 {
     const struct table *t = o->table;
+    const struct guard_naming naming = {d->o->guard_name, d->o->arg};
     const char *waits = "";
 
     if (t == NULL || t->ttl_column == 0)
@@ -762,7 +763,7 @@ void dump_expiry(const struct dumper *d, const struct object *o)
     for (const struct expiry_wait *w = expiry_waits; w < expiry_waits + EXPIRY_WAITS; w++) {
         /* A restore may leave out the tables that refer to it. */
         const char *record = d->o->rows_follow || expiry_lack(w, d->catalog, t, d->mem) != NULL
-                                 ? expiry_expected(w, d->catalog, t, d->mem)
+                                 ? expiry_expected(w, d->catalog, t, naming, d->mem)
                                  : NULL;
 
         if (record != NULL)
