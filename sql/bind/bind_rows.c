@@ -211,7 +211,6 @@ static const char *column_name(const struct rte *r, const struct bx *call,
     return r->n_calls == 1 ? r->alias : name_of(written);
 }
 
-/* An alias names the first n_aliases columns by position, so the query depends on all of them. */
 static void add_columns(struct binder *b, struct rte *r, const struct bound_calls *all,
                         const struct from_item *item)
 {
@@ -234,7 +233,7 @@ static void add_columns(struct binder *b, struct rte *r, const struct bound_call
                 bind_type(b, &item->alias.types[at], &written, NULL) == ST_OK)
                 r->decls[at] = decl_of_type(&written);
             r->hidden[at] = known != NULL && !field_list_has(known, i, r->names[at]);
-            bind_note_field(b, all->calls[i]->type, k, at < n_aliases ? NULL : &r->want[at]);
+            bind_note_field(b, all->calls[i]->type, k, &r->want[at]);
         }
         if (r->widths[i] > 0)
             continue;

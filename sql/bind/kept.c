@@ -336,6 +336,8 @@ static enum status keep_uses(const struct bind_uses *uses, struct arena *mem, st
             keep_row_type(u, mem, need);
         out->n_needs++;
     }
+    for (const struct bind_calls_use *u = uses->calls; u != NULL; u = u->next)
+        kept_settle_aliases(u);
     for (const struct bind_field_use *u = uses->fields; u != NULL; u = u->next) {
         if (u->relation->composite == NULL && (u->wanted == NULL || *u->wanted))
             keep_field(u, mem, needs + out->n_needs, &n_of_fields);
@@ -643,6 +645,43 @@ const char *kept_query_show(const struct catalog *c, const struct func_env *sess
                             session->path, v);
 }
 
+/* A policy is stored as a query on its table, whose aliases are never printed. So a sole relation
+ * takes its spare names last, and those in the subqueries do not depend on it. */
+static void show_uses(const struct bind_options *with, const struct search_path *path,
+                      const struct view_def *v, const struct select_stmt *s,
+                      const struct bind_uses *uses)
+{
+    const struct from_item *sole =
+        s->kind == SELECT_PLAIN && s->from.n == 1 ? s->from.items[0] : NULL;
+    const struct catalog *c = with->catalog;
+    const struct bind_use *last = NULL;
+    struct spare_names spare = {v->sql, 0};
+    struct arena *mem = with->mem;
+
+    for (const struct bind_calls_use *u = uses->calls; u != NULL; u = u->next)
+        show_calls(u, &spare, mem);
+    for (size_t i = 0; i < uses->n; i++) {
+        const struct bind_use *u = &uses->items[i];
+
+        if (is_again(uses, i) || u->targets != NULL)
+            continue;
+        if (u->join != NULL)
+            show_join(u, uses->has_join_row, &spare, mem);
+        else if (u->from != NULL && u->from == sole)
+            last = u;
+        else if (u->from != NULL)
+            show_relation(c, path, u, &spare, mem);
+        else if (u->row_type != NULL)
+            name_row_type(u, names_shown(c, path, u->object));
+        else
+            show_name(c, path, u, mem);
+        if (uses->has_join_row && u->from != NULL && u->rte->in_named_join)
+            hide_later_columns(u, mem);
+    }
+    if (last != NULL)
+        show_relation(c, path, last, &spare, mem);
+}
+
 struct showing {
     bool folds;       /* constants are computed */
     bool keeps_forms; /* those of citext too, in a dump */
@@ -657,7 +696,6 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
     struct arena *mem = with->mem;
     struct bind_uses uses = {.of_query = true,
                              .citext = how.keeps_forms ? NULL : citext_notes_for_dump(with, path)};
-    struct spare_names spare = {v->sql, 0};
     struct bind_options opts = *with;
     struct func_env env = *with->env;
     struct stmt stmt = {.kind = STMT_SELECT};
@@ -685,22 +723,7 @@ static struct select_stmt *shown_tree(const struct bind_options *with,
         if (t->call != NULL)
             show_call(c, path, t, mem);
     }
-    for (const struct bind_calls_use *u = uses.calls; u != NULL; u = u->next)
-        show_calls(u, &spare, mem);
-    for (size_t i = 0; i < uses.n; i++) {
-        if (is_again(&uses, i) || uses.items[i].targets != NULL)
-            continue;
-        if (uses.items[i].join != NULL)
-            show_join(&uses.items[i], uses.has_join_row, &spare, mem);
-        else if (uses.items[i].from != NULL)
-            show_relation(c, path, &uses.items[i], &spare, mem);
-        else if (uses.items[i].row_type != NULL)
-            name_row_type(&uses.items[i], names_shown(c, path, uses.items[i].object));
-        else
-            show_name(c, path, &uses.items[i], mem);
-        if (uses.has_join_row && uses.items[i].from != NULL && uses.items[i].rte->in_named_join)
-            hide_later_columns(&uses.items[i], mem);
-    }
+    show_uses(with, path, v, s, &uses);
     /* The operators of views and policies get their schemas when pg_query.c prints this text. */
     citext_respell(uses.citext, with->params != NULL);
     if (uses.citext == NULL || citext_fits_nesting(stmt.select, mem))

@@ -45,6 +45,21 @@ static const char *apply(const char *sql, const struct edit *e, struct arena *me
 
 /* Field lists */
 
+void kept_settle_aliases(const struct bind_calls_use *u)
+{
+    const struct rte *r = u->rte;
+    struct ident_list *aliases = &((struct from_item *)(uintptr_t)u->item)->alias.columns;
+    bool has_row_type = false;
+
+    for (size_t i = 0; i < r->n_calls; i++)
+        has_row_type |= type_is_composite(r->calls[i]->type);
+    while (has_row_type && !r->as_whole_row && aliases->n > 0 &&
+           strcmp(aliases->items[aliases->n - 1].name, u->own_names[aliases->n - 1]) == 0)
+        aliases->n--;
+    for (size_t i = 0; i < aliases->n; i++)
+        r->want[i] = true;
+}
+
 /* Aliases go by position, so the fields that have one count as used. */
 static const char *list_of(const struct bind_calls_use *u, struct arena *mem)
 {

@@ -8,7 +8,12 @@
 
 #include "sql/bind/bind.h"
 
-/* In both calls `uses` comes from binding `sql` itself, which is returned if nothing changes. */
+/* Aliases go by position, so this marks each field that has one as wanted. But a printed query
+ * lists all fields of a row type, so it first drops the last aliases if they rename nothing. It
+ * changes the tree, before that becomes the text. */
+void kept_settle_aliases(const struct bind_calls_use *u);
+
+/* Below, `uses` comes from binding `sql` itself, which is returned if nothing changes. */
 
 /* Writes a field list (sql/parse/field_list.h) for each function in FROM that has none. */
 const char *kept_list_fields(const char *sql, const struct bind_uses *uses, struct arena *mem);
