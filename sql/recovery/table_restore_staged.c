@@ -111,20 +111,61 @@ static enum status run_part(struct script_part *part, struct err *err)
     return st;
 }
 
-static void advise(const struct restore_run *run, const struct dump_statement *failed,
-                   struct err *err)
+static bool has_late_index(const struct restore_run *run)
+{
+    for (size_t i = 0; i < run->named->n_objects; i++) {
+        if (((run->late_indexes[i] | run->omitted_indexes[i]) &
+             ~restore_skipped_indexes(&run->request, run->named->objects[i].table)) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* A bound stores the number of an index, so no reference tells which one it names. */
+static bool may_partition_by_late_index(const struct restore_run *run, const struct table *t,
+                                        const struct err *why)
+{
+    return strcmp(why->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0 &&
+           (t->partition_of != 0 || t->partitioning != NULL) && has_late_index(run);
+}
+
+/* A type that contains a late one has been left out. */
+static bool has_late_type(struct restore_run *run, const struct object *table)
+{
+    const struct catalog *named = run->named;
+    bool *is_late = ARENA_COPY(&run->mem, run->is_late, named->n_objects, 1);
+
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (size_t i = 0; i < named->n_objects; i++) {
+            const struct object *o = &named->objects[i];
+
+            if (!is_late[i] && run->omitted[i] &&
+                restore_needs_late(named, o, refs_of(named, o), is_late))
+                is_late[i] = has_grown = true;
+        }
+    }
+    return restore_needs_late(named, table, refs_of(named, table), is_late);
+}
+
+static void advise(struct restore_run *run, const struct dump_statement *failed, struct err *err)
 {
     const struct restore_spec *r = &run->request;
     const bool is_table = failed != NULL && failed->of != NULL && failed->of->table != NULL;
 
-    if (run->warnings.len > 0) /* the likely cause */
-        (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
-                       (const char *)run->warnings.ptr);
-    else if (is_table && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 &&
-             restore_needs_late(run->named, failed->of, refs_of(run->named, failed->of),
-                                run->is_late))
+    if (is_table && strcmp(err->sqlstate, SQLSTATE_UNDEFINED_OBJECT) == 0 &&
+        has_late_type(run, failed->of))
         (void)err_hint(err, "A column's type names an index that is built after the rows. Restore "
                             "the database AS another name, or the rest WITH (skip = ...).");
+    else if (is_table && r->kind != RESTORE_DATABASE &&
+             may_partition_by_late_index(run, failed->of->table, err))
+        (void)err_hint(
+            err,
+            "If a partition's bound or key names an index that is built after the rows, restore "
+            "the database AS another name, or the rest WITH (skip = ...).");
+    else if (run->warnings.len > 0) /* the likely cause */
+        (void)err_hint(err, "Before that, %.*s", (int)run->warnings.len - 1,
+                       (const char *)run->warnings.ptr);
     else if (err->hint[0] == '\0' && is_table)
         (void)err_hint(err, "Change what the definition uses back to how it was, or %s.",
                        failed->index != NULL ? "leave the index out WITH (skip = ...)"
