@@ -1,10 +1,13 @@
 #include "sql/bind/field_domains.h"
 
 #include "base/arena_array.h"
+#include "base/array.h"
 #include "sql/bind/declared.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/row_type.h"
 #include "sql/func/func_record.h"
+
+static const char FIELD_RULE[] = "field"; /* its address tells such a rule from a user's check */
 
 static struct bx *is_null(struct binder *b, struct bx *arg)
 {
@@ -92,7 +95,7 @@ enum status bind_field_domains(struct binder *b, const struct named_type *types,
     for (size_t i = 0; i < shape->n; i++) {
         if (types[i].domain == 0 && !row_type_has_domain(b->opts->catalog, types[i].type))
             continue;
-        rules->items[rules->n].name = "field";
+        rules->items[rules->n].name = FIELD_RULE;
         TRY(field_check(b, record, i, &types[i], &rules->items[rules->n++].cond, err));
     }
     if (rules->n == 0)
@@ -189,4 +192,44 @@ enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err
     row->typmodded.domain = rules;
     *io = row;
     return ST_OK;
+}
+
+/* Fields share their rules, so each is listed once. */
+struct rules_list {
+    ARRAY_OF(const struct domain_rules *)
+};
+
+static void list_once(struct rules_list *all, const struct domain_rules *rules)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->items[i] == rules)
+            return;
+    }
+    if (rules != NULL)
+        *ARRAY_PUSH(all) = rules;
+}
+
+void bind_omit_not_valid(const struct domain_rules *rules)
+{
+    struct rules_list all = {0};
+
+    list_once(&all, rules);
+    for (size_t at = 0; at < all.n; at++) {
+        struct domain_rules *d = (struct domain_rules *)(uintptr_t)all.items[at];
+        size_t n = 0;
+
+        for (size_t i = 0; i < d->n; i++) {
+            const struct domain_rule rule = d->items[i];
+            const struct bx *cast = /* see field_check() */
+                rule.name == FIELD_RULE ? rule.cond->list.items[1]->test.arg : NULL;
+
+            if (cast != NULL && cast->kind == BX_TYPMOD)
+                list_once(&all, cast->typmodded.domain);
+            if (!rule.not_valid)
+                d->items[n++] = rule;
+        }
+        d->n = n;
+        list_once(&all, d->inner);
+    }
+    ARRAY_FINI(&all);
 }

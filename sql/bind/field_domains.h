@@ -28,4 +28,8 @@ enum status bind_inner_domains(struct binder *b, struct bx **io, struct err *err
 enum status bind_rules_of_fields(const struct bind_options *opts, enum sql_type type,
                                  const struct domain_rules **out, struct err *err) MRD_CHECKED;
 
+/* Removes the checks that are NOT VALID, also from the domains of fields at any depth. The rules
+ * must have been bound for the caller alone. */
+void bind_omit_not_valid(const struct domain_rules *rules);
+
 #endif

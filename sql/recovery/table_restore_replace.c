@@ -549,6 +549,6 @@ enum status restore_replace(struct restore_run *run, struct err *err)
             err,
             "Restored rows must satisfy today's constraints, also those that are "
             "NOT VALID. Drop the constraint first, or restore the table AS another name%s.",
-            err->table[0] == '\0' ? " WITH (skip_check)" : "");
+            err->table[0] == '\0' ? " WITH (skip_check), or else the database" : "");
     return st;
 }

@@ -185,12 +185,17 @@ static uint64_t index_bit(const struct dump_statement *statement)
 static bool has_stricter_domain(struct restore_run *run, const struct catalog *today,
                                 const struct column *k)
 {
-    const struct object *was = k->domain != 0 ? catalog_object_by_id(run->then, k->domain) : NULL;
-    const struct object *is = was != NULL && !restore_creates(&run->request, run->then, was)
-                                  ? restore_namesake(run->then, was, today, &run->mem)
-                                  : NULL;
+    /* A domain that is copied has its old rules, but may be based on one of today. */
+    for (uint32_t id = k->domain; domain_of(run->then, id) != NULL;
+         id = domain_of(run->then, id)->over) {
+        const struct object *was = catalog_object_by_id(run->then, id), *is;
 
-    return is != NULL && restore_domain_is_stricter(run->then, was->id, today, is->id);
+        if (restore_creates(&run->request, run->then, was))
+            continue;
+        is = restore_namesake(run->then, was, today, &run->mem);
+        return is != NULL && restore_domain_is_stricter(run->then, id, today, is->id);
+    }
+    return false;
 }
 
 /* A column of today's domain must not hold values that it refuses, since they would pass into other

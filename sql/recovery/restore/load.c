@@ -8,6 +8,7 @@
 #include "base/fault.h"
 #include "base/mutant.h"
 #include "base/reason.h"
+#include "sql/bind/field_domains.h"
 #include "sql/bind/routine.h"
 #include "sql/bind/stored_values.h"
 #include "sql/catalog/cluster_mode.h"
@@ -16,6 +17,7 @@
 #include "sql/catalog/marks.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
+#include "sql/catalog/row_type.h"
 #include "sql/catalog/rules_in_force.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_int.h"
@@ -58,7 +60,8 @@ struct restore_loader {
     struct func_env env;
     struct table_rules rules;
     struct table checked; /* `to`, with only the constraints and domains that are checked */
-    bool checks_rows, checks_keys;
+    bool *checks_domains; /* of each column, and of the fields in it */
+    bool checks_rows, checks_keys, has_stricter_fields;
     uint64_t checked_late; /* bit i: index i is an exclusion or a deferrable key, and is checked */
     bool has_other_rules;  /* the table depends on the text rules, and the source had others */
 };
@@ -179,6 +182,44 @@ static bool has_stricter_domain(const struct restore_loader *l, size_t column)
                                       l->to->columns[column].domain);
 }
 
+/* The same for the fields of a row type, at any depth. `seen` has a flag for each of today's
+ * objects, since very many paths can lead to one type. */
+static bool any_field_is_stricter(const struct restore_loader *l, enum sql_type was,
+                                  enum sql_type is, bool *seen)
+{
+    const struct catalog *then = l->o->source->all, *now = l->catalog;
+    const struct object *from = catalog_object_by_id(then, type_user_id(was));
+    const struct object *to = catalog_object_by_id(now, type_user_id(is));
+    size_t n_from, n_to;
+
+    if (!type_is_record(is) || from == NULL || to == NULL || seen[to - now->objects])
+        return false;
+    seen[to - now->objects] = true;
+    const struct column *a = object_columns(from, &n_from), *b = object_columns(to, &n_to);
+
+    for (size_t i = 0, k = 0;; i++, k++) {
+        while (i < n_from && a[i].hidden)
+            i++;
+        while (k < n_to && b[k].hidden)
+            k++;
+        if (i == n_from || k == n_to)
+            return false;
+        if (restore_domain_is_stricter(then, a[i].domain, now, b[k].domain) ||
+            any_field_is_stricter(l, a[i].type, b[k].type, seen))
+            return true;
+    }
+}
+
+static bool has_stricter_field(struct restore_loader *l, size_t column)
+{
+    const int source = l->mapping.sources[column];
+    const enum sql_type is = l->to->columns[column].type;
+
+    return source >= 0 && row_type_has_domain(l->catalog, is) &&
+           any_field_is_stricter(l, l->o->from->columns[source].type, is,
+                                 arena_zalloc(&l->table_mem, l->catalog->n_objects * sizeof(bool)));
+}
+
 /* Restored tables use the domains, functions and parents of today. */
 static void choose_checks(struct restore_loader *l)
 {
@@ -193,11 +234,18 @@ static void choose_checks(struct restore_loader *l)
                                restore_must_validate(o->request, o->source->all, was->foreign);
     l->checks_rows = l->checked.n_constraints > 0;
     l->checked.columns = memcpy(columns, t->columns, t->n_columns * sizeof *columns);
+    l->checks_domains = arena_alloc(&l->table_mem, t->n_columns * sizeof *l->checks_domains);
+    l->has_stricter_fields = false;
     for (size_t i = 0; i < t->n_columns; i++) {
         /* A materialized view must not keep its tables from coming back. CHECK TABLE reports it. */
-        if (o->request->kind == RESTORE_DATABASE || t->query != NULL || !has_stricter_domain(l, i))
+        const bool is_exempt = o->request->kind == RESTORE_DATABASE || t->query != NULL;
+        const bool in_field = !is_exempt && has_stricter_field(l, i);
+
+        if (is_exempt || !has_stricter_domain(l, i))
             columns[i].domain = 0;
-        l->checks_rows |= columns[i].domain != 0;
+        l->checks_domains[i] = in_field || columns[i].domain != 0;
+        l->checks_rows |= l->checks_domains[i];
+        l->has_stricter_fields |= in_field;
     }
     l->checks_keys = false;
     l->checked_late = 0;
@@ -382,6 +430,20 @@ out:
     return st;
 }
 
+/* The binder has rules for every column with a field of a domain, whether it is stricter or not. */
+static void keep_chosen_domains(const struct restore_loader *l, struct table_rules *io)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < io->n_domains; i++) {
+        if (!l->checks_domains[io->domains[i].column])
+            continue;
+        bind_omit_not_valid(io->domains[i].domain);
+        io->domains[n++] = io->domains[i];
+    }
+    io->n_domains = n;
+}
+
 static enum status check_rows(struct restore_loader *l, struct txn *t, struct datum *const *rows,
                               struct err *err)
 {
@@ -395,6 +457,7 @@ static enum status check_rows(struct restore_loader *l, struct txn *t, struct da
     enum status st;
 
     TRY(ask_init(&ask, &o, err));
+    keep_chosen_domains(l, &ask.rules);
     for (size_t i = 0; i < l->batch.n; i++)
         TRY(ask_row(&ask, rows[i], err));
     TRY(ask_end(&ask, err));
@@ -403,8 +466,13 @@ out:
                             strcmp(err->sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0)) {
         (void)err_detail(err, "A row of table %s.%s breaks a rule that the domain has got since.",
                          l->o->from->schema_name, l->o->from->name);
-        (void)err_hint(err, "Drop that rule meanwhile, or restore the table AS another name WITH "
-                            "(skip_check). A copy of a schema also has its domains as they were.");
+        if (l->has_stricter_fields) /* skip_check cannot change a field's type */
+            (void)err_hint(err, "Drop that rule first, or restore the database AS another name. A "
+                                "check can be added again as NOT VALID.");
+        else
+            (void)err_hint(err,
+                           "Drop that rule meanwhile, or restore the table AS another name WITH "
+                           "(skip_check). A copy of a schema also has its domains as they were.");
     }
     ask_fini(&ask);
     return st;
