@@ -8,12 +8,14 @@
 #include "base/memory_pool.h"
 #include "base/mutant.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/matview.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore_late.h"
@@ -175,6 +177,62 @@ static void advise(struct restore_run *run, const struct dump_statement *failed,
                              "default or trigger");
 }
 
+/* A type may have changed since the statement checked it. From now on the staged objects use it,
+ * which keeps it as it is. */
+static enum status recheck_types(struct restore_run *run, struct err *err)
+{
+    const struct restore_spec *r = &run->request;
+    const struct dump_options then = {
+        .catalog = run->then, .env = session_env(run->session), .mem = &run->mem};
+    const struct restore_check c = {.request = r, .then = &then, .now = run->session->catalog};
+
+    for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables + r->n_objects; i++) {
+        const struct object *o = catalog_object_by_id(
+            run->then, i < r->n_tables ? r->tables[i].source : r->objects[i - r->n_tables]);
+        struct err why;
+
+        if (object_query(o) == NULL && o->function == NULL &&
+            restore_check_needs(&c, o, &why) == ST_REJECT &&
+            strcmp(why.sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0) {
+            *err = why;
+            return ST_REJECT;
+        }
+    }
+    return ST_OK;
+}
+
+static bool script_mentions(const struct staged *g, const char *name)
+{
+    for (size_t i = 0; i < g->script.n; i++) {
+        if (strstr(g->script.items[i].sql, name) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* The script names roles as they were called when the attempt began. A role that has taken such a
+ * name since must not get the other's objects and privileges. */
+static enum status recheck_roles(const struct staged *g, struct err *err)
+{
+    struct restore_run *run = g->run;
+    const struct catalog *before = run->guard.before;
+    enum status st = session_catalog(run->session, err);
+
+    for (size_t i = 0; st == ST_OK && i < before->n_objects; i++) {
+        const struct object *was = &before->objects[i];
+        const struct object *is =
+            was->role != NULL ? roles_find(run->session->catalog, NULL, was->name) : NULL;
+
+        if (is == NULL || is->id == was->id ||
+            !script_mentions(g, dump_role_name(before, was->id, &run->mem)))
+            continue;
+        (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                      "another role took the name \"%s\" while the restore ran", was->name);
+        st = err_hint(err, "Run the statement again.");
+    }
+    return st;
+}
+
 static enum status create_objects(const struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;
@@ -191,6 +249,9 @@ static enum status create_objects(const struct staged *g, struct err *err)
         TRY(st);
     }
     run->guard.has_bound = true;
+    TRY(session_catalog(run->session, err));
+    TRY(recheck_types(run, err));
+    TRY(recheck_roles(g, err));
     if (!run->request.trial)
         TRY(restore_find_later_positions(run, err));
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
@@ -490,6 +551,7 @@ static enum status run_last_part(struct restore_run *run, void *arg, struct err 
         TRY(restore_publish_tables(run, err));
     if (!run->request.trial)
         TRY(restore_warn_of_waiting_expiry(run, part->g->today, err));
+    TRY(recheck_roles(part->g, err));
 out:
     return st;
 }
