@@ -224,7 +224,8 @@ static enum status recheck_roles(const struct staged *g, struct err *err)
             was->role != NULL ? roles_find(run->session->catalog, NULL, was->name) : NULL;
 
         if (is == NULL || is->id == was->id ||
-            !script_mentions(g, dump_role_name(before, was->id, &run->mem)))
+            (!run->request.dependents && /* other tables' policies are not in the script */
+             !script_mentions(g, dump_role_name(before, was->id, &run->mem))))
             continue;
         (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                       "another role took the name \"%s\" while the restore ran", was->name);
