@@ -75,7 +75,7 @@ struct last_state;
 
 struct restore_guard {
     struct ddl_guard of_changes;
-    struct catalog *before;       /* of the database when the attempt began; a reference, or NULL */
+    struct catalog *before;       /* of the database when the job began; a reference, or NULL */
     bool has_bound;               /* the transaction comes after those that create the objects */
     tstamp checked_from;          /* the catalog that has passed last */
     const struct dependent *part; /* that is being added, or NULL */

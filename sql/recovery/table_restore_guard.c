@@ -58,17 +58,28 @@ out:
     return st;
 }
 
+/* Names may also change while the job is queued or paused, or its node is down. If the history no
+ * longer reaches the job's creation, the attempt goes by today's catalog. */
 enum status restore_guard_init(struct restore_run *run, const struct txn_patience *how,
                                struct err *err)
 {
+    const tstamp created = job_task_job(run->task)->created;
     struct txn_schema_lease lease;
-    struct catalog *all = NULL;
+    struct catalog *all = NULL, *first = NULL;
     enum status st;
 
     run->guard.has_bound = run->phase != PHASE_CREATE;
     TRY(catalog_cache_current(run->db->cache, how, &lease, &all, err));
-    run->guard.before = catalog_of_database(all, run->request.database);
+    if (all->version > created) {
+        first = catalog_ref(all);
+        st = restore_load_catalog(run->db->opts.space, created, how, &first, err);
+        if (st == ST_REJECT && strcmp(err->sqlstate, SQLSTATE_SNAPSHOT_TOO_OLD) == 0)
+            st = ST_OK;
+        TRY(st);
+    }
+    run->guard.before = catalog_of_database(first != NULL ? first : all, run->request.database);
 out:
+    catalog_unref(first);
     catalog_unref(all);
     return st;
 }

@@ -210,8 +210,8 @@ static bool script_mentions(const struct staged *g, const char *name)
     return false;
 }
 
-/* The script names roles as they were called when the attempt began. A role that has taken such a
- * name since must not get the other's objects and privileges. */
+/* The script and the statement's warnings go by the names of roles. A role that has taken such a
+ * name since the job began must not get the other's objects and privileges. */
 static enum status recheck_roles(const struct staged *g, struct err *err)
 {
     struct restore_run *run = g->run;

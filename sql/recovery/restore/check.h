@@ -15,7 +15,7 @@ struct restore_check {
     struct restore_source *source;
     const struct dump_options *then; /* the catalog of the source's database; it emits nothing */
     const struct catalog *now;       /* the catalog of the database that receives tables */
-    /* In the job: that catalog when the attempt began. Names must still mean the same. */
+    /* In the job: that catalog when it began. Names must still mean the same. */
     const struct catalog *before;
     bool only_keys_remain; /* of the restored objects' own definitions, the others are bound */
     struct txn_space *space;

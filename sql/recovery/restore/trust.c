@@ -176,7 +176,7 @@ static bool keeps_labels(const struct enum_def *before, const struct enum_def *i
     return k == before->n_labels;
 }
 
-/* The script and the warnings rest on what the names meant when the attempt began. */
+/* The script and the warnings rest on what the names meant when the job began. */
 static enum status check_unchanged(const struct need *n, const struct ref *r, struct err *err)
 {
     const struct restore_check *c = n->c;
