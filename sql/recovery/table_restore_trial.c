@@ -1,5 +1,7 @@
 /* The trials of VERIFY BACKUP: each database's schema is restored without rows, and dropped. */
 #include "base/memory_pool.h"
+#include "recovery/backup/backups.h"
+#include "recovery/format/database_folder.h"
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/names.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
@@ -105,6 +107,7 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
     struct planning p = {.s = s, .how = session_patience(s), .as_of = ts};
     const struct catalog *all;
     const char *obstacle;
+    struct backup_folder own;
     enum status st;
 
     p.request = (struct restore_spec){.kind = RESTORE_DATABASE,
@@ -116,6 +119,7 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
                                       .regions = "",
                                       .time_zone = "",
                                       .requester = s->env.user->session};
+    arena_init(&p.mem, 0);
     planning_make_trial(&p.request);
     s->batch.kept = true;
     TRY(session_catalog(s, err));
@@ -123,8 +127,12 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
     if (obstacle != NULL) {
         session_notice(s, SQLSTATE_OK, "NOTICE", "the restore of the schemas was not tried: %s",
                        obstacle);
-        return ST_OK;
+        goto out;
     }
+    TRY(backups_own_folder(s->db->opts.backups, destination, p.how.cancel, &p.mem, &own, err));
+    /* As in a real restore, roles that were renamed since are then followed. */
+    p.request.same_cluster =
+        strcmp(database_folder_cluster(cluster_id, &p.mem), own.cluster_id) == 0;
     p.now = catalog_ref(s->catalog);
     TRY(table_restore_open_source(s->db, &p.request, &p.how, &p.source, err));
     all = p.source->all;
@@ -137,5 +145,6 @@ enum status table_restore_try_schemas(struct session *s, const char *destination
 out:
     catalog_unref(p.now);
     restore_source_close(p.source);
+    arena_fini(&p.mem);
     return st;
 }
