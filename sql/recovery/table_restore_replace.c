@@ -17,6 +17,7 @@
 #include "base/reason.h"
 #include "base/text.h"
 #include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/placement.h"
@@ -406,6 +407,28 @@ static enum status check_types(struct restore_run *run, size_t table, struct err
     return restore_check_types(&c, table, err);
 }
 
+static bool lacks_column_of(const struct table *t, const struct table *other)
+{
+    for (const struct column *k = other->columns; k < other->columns + other->n_columns; k++) {
+        if (!k->hidden && table_find_column(t, k->id) == NULL)
+            return true;
+    }
+    return false;
+}
+
+/* The statement has warned only of the columns that differed when it ran. */
+static void warn_of_migration(struct restore_run *run, const struct object *to)
+{
+    const struct table *before = catalog_table_by_id(run->guard.before, to->id);
+
+    if (before != NULL &&
+        (lacks_column_of(before, to->table) || lacks_column_of(to->table, before)))
+        restore_warn(run,
+                     "the columns of table %s changed while the restore ran; dropped ones are not "
+                     "restored, and new ones get their defaults",
+                     names_show_full(run->session->catalog, to, &run->mem));
+}
+
 /* A row type may have fields of domains. */
 static bool may_read_tables(const struct catalog *now, const struct object *table)
 {
@@ -475,6 +498,7 @@ static enum status replace_all(struct restore_run *run, void *arg, struct err *e
         if (r->role != 0)
             TRY(check_owner(run, to->id, err));
         TRY(check_types(run, i, err));
+        warn_of_migration(run, to);
         if (to->table->partitioning == NULL)
             st = copy_rows(run, catalog_table_by_id(run->then, r->tables[i].source), to, method,
                            err);
