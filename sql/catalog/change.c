@@ -531,14 +531,43 @@ static bool note_if_seen(const struct catalog *all, uint32_t id, uint32_t databa
     return true;
 }
 
+/* Returns false unless the journal of `is` lists all that has changed since `was`. */
+static bool journal_since(const struct catalog *was, const struct catalog *is, struct journal *out)
+{
+    return journal_of(is, out, NULL) == ST_OK && was->version >= out->since &&
+           out->mode.kind == CLUSTER_MODE_READ_WRITE && catalog_text_rules(was) == out->rules;
+}
+
+static bool concerns(const struct catalog *all, uint32_t id, uint32_t database)
+{
+    const struct object *o = catalog_object_by_id(all, id);
+    const uint32_t home = o == NULL ? 0 : o->kind == OBJECT_DATABASE ? id : catalog_home(all, o);
+
+    return o != NULL && (home == 0 || home == database);
+}
+
+bool catalog_differs_only_elsewhere(const struct catalog *was, const struct catalog *is,
+                                    uint32_t database)
+{
+    struct journal j;
+
+    if (!journal_since(was, is, &j))
+        return false;
+    for (size_t i = 0; i < j.n; i++) {
+        if (j.items[i].changed >= was->version &&
+            (concerns(was, j.items[i].id, database) || concerns(is, j.items[i].id, database)))
+            return false;
+    }
+    return true;
+}
+
 bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database,
                          struct uses *changed)
 {
     struct journal j;
     bool any = false;
 
-    if (journal_of(is, &j, NULL) != ST_OK || was->version < j.since ||
-        j.mode.kind != CLUSTER_MODE_READ_WRITE || catalog_text_rules(was) != j.rules) {
+    if (!journal_since(was, is, &j)) {
         changed->all = true;
         return true;
     }

@@ -5,7 +5,9 @@
 #include "base/clock.h"
 #include "base/keycodec.h"
 #include "base/mutant.h"
+#include "base/reason.h"
 #include "sql/bind/portable.h"
+#include "sql/catalog/change.h"
 #include "sql/parse/ast_explain.h"
 #include "sql/session/delegation_int.h"
 #include "txn/admin/shown.h"
@@ -137,6 +139,32 @@ bool delegation_end_statement(struct session *s)
     return !delegation_has_stopped(s);
 }
 
+/* A version that cannot be read counts as different. */
+static bool is_same_schema(struct session *s, tstamp version, struct catalog *other)
+{
+    const struct txn_patience how = session_patience(s);
+    struct catalog *one = catalog_cache_find(s->db->cache, version), *all;
+    bool is_same;
+
+    if (one == NULL && catalog_cache_as_of(s->db->cache, version, &how, &one, NULL) != ST_OK)
+        return false;
+    all = catalog_of_database(other, 0);
+    is_same = version < all->version ? catalog_differs_only_elsewhere(one, all, s->database)
+                                     : catalog_differs_only_elsewhere(all, one, s->database);
+    catalog_unref(all);
+    catalog_unref(one);
+    return is_same;
+}
+
+bool delegation_accepts_catalog(struct session *s, struct catalog *c)
+{
+    struct delegation *d = s->delegation;
+
+    if (c->version != d->catalog && is_same_schema(s, d->catalog, c))
+        d->catalog = c->version;
+    return c->version == d->catalog || MUTATED(proxy_takes_any_catalog);
+}
+
 /* An audited statement is logged by its gateway. A pool that routes a statement needs the hints of
  * its gateway, and then saves the call altogether. */
 enum status delegation_check_plan(struct session *s, const struct prepared *p, struct err *err)
@@ -146,10 +174,9 @@ enum status delegation_check_plan(struct session *s, const struct prepared *p, s
     if (p->is_unportable || p->audited != NULL || p->route_key != NULL || p->past != NULL ||
         s->as_of != 0)
         return delegation_keep_here(s, err);
-    if (d->phase == PHASE_SERVING &&
-        ((s->catalog->version != d->catalog && !MUTATED(proxy_takes_any_catalog)) ||
-         (s->mode == TXN_READ_WRITE && !d->grant.may_write) ||
-         (p->bound.calls_write && !d->may_hide_writes)))
+    if (d->phase == PHASE_SERVING && (!delegation_accepts_catalog(s, s->catalog) ||
+                                      (s->mode == TXN_READ_WRITE && !d->grant.may_write) ||
+                                      (p->bound.calls_write && !d->may_hide_writes)))
         return refuse_once(s, err);
     return check_portable(s, err);
 }
@@ -197,6 +224,26 @@ out:
     return st;
 }
 
+/* The session no longer knows what the commit has used, so any change in its database ends it. */
+static enum status renew_left_commit(void *session, struct err *err)
+{
+    struct session *s = session;
+    const struct txn_patience how = session_patience(s);
+    struct txn_schema_lease lease;
+    struct catalog *now = NULL;
+    enum status st;
+
+    ASSERT(s->txn == NULL && s->left_commit.txn != NULL);
+    TRY(catalog_cache_current(s->db->cache, &how, &lease, &now, err));
+    if (is_same_schema(s, s->lease.from, now) || MUTATED(proxy_commits_under_any_catalog))
+        txn_set_schema(s->left_commit.txn, &lease);
+    else
+        st = err_abort_for(err, REASON_SCHEMA_CHANGED, "the schema has changed");
+out:
+    catalog_unref(now);
+    return st;
+}
+
 bool delegation_defer_commit(struct session *s)
 {
     struct delegation *d = s->delegation;
@@ -207,8 +254,7 @@ bool delegation_defer_commit(struct session *s)
     ASSERT(s->left_commit.txn == NULL);
     if (d->n_commits++ == 0)
         d->first_home = d->commit.home;
-    /* The session goes on, and can no longer tell whether a schema change affects the commit. */
-    txn_on_schema(s->txn, NULL, NULL);
+    txn_on_schema(s->txn, renew_left_commit, s);
     txn_before_commit(s->txn, NULL);
     (void)session_stats_leave_commit(s, (struct txn_told){0}); /* this thread waits for it */
     s->left_commit = session_take_left_commit(s);

@@ -32,7 +32,7 @@ struct delegation {
     struct call_tally tally;
     node_id first_node; /* of the tally */
     struct delegation_grant grant;
-    tstamp catalog; /* the version that the probe ran under, and that its proxy needs */
+    tstamp catalog; /* the version that the probe ran under, or an equivalent one */
 
     /* The gateway. */
     struct delegation_offer offer;
@@ -94,6 +94,8 @@ enum status delegation_stop(struct session *s, struct err *err) MRD_CHECKED;
 void delegation_begin_statement(struct session *s, const struct stmt *stmt);
 /* Returns false if the statement was stopped, and so must not be counted. */
 bool delegation_end_statement(struct session *s);
+/* F21: returns whether a proxy's database is the same in this catalog as in its probe's. */
+bool delegation_accepts_catalog(struct session *s, struct catalog *c);
 enum status delegation_check_plan(struct session *s, const struct prepared *p,
                                   struct err *err) MRD_CHECKED;
 enum status delegation_check_utility(struct session *s, const struct stmt *stmt,

@@ -253,8 +253,7 @@ bool delegation_may_answer(struct session *s, struct delegated_commit *out)
     struct delegation *d = s->delegation;
 
     ASSERT(s->state == SESSION_IDLE);
-    if (d->phase != PHASE_SERVING || s->who.by == NULL ||
-        (s->who.by->version != d->catalog && !MUTATED(proxy_takes_any_catalog)))
+    if (d->phase != PHASE_SERVING || s->who.by == NULL || !delegation_accepts_catalog(s, s->who.by))
         return false;
     d->is_unsuited = n_unportable != d->n_unportable || has_changed_settings(s);
     *out = d->commit;

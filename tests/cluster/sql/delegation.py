@@ -221,6 +221,42 @@ def case_catalog():
     check(counts(), [n + 1 for n in before])
 
 
+def run_across(lock, text, change):
+    """Returns the outcome of a statement that waits for the lock while `change` is called."""
+    c, holder = Client(), Client("off", LEADER)
+    holder.run(f"BEGIN; {lock}")
+    c.socket.sendall(query(text))
+    wait("the lock wait", lambda: admin.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
+    change()
+    holder.run("ROLLBACK")
+    return outline(c.replies())
+
+
+# The first waits as it runs. The second reads nothing, and so waits in its commit.
+WAITING_INSERTS = [
+    ("SELECT FROM t WHERE k = 1 FOR UPDATE", "INSERT INTO child (k) VALUES (1) RETURNING id"),
+    ("SELECT FROM e FOR SHARE", "INSERT INTO e (v) VALUES ('x') RETURNING id")]
+
+
+def case_other_database():
+    admin.run("CREATE DATABASE elsewhere")
+    other = Client("off", LEADER, database="elsewhere")
+    changes = ["CREATE TABLE x (k int)", "DROP TABLE x", "CREATE TYPE y AS ENUM ('a')",
+               "DROP TYPE y", "CREATE DATABASE third", "DROP DATABASE third"]
+    for lock, text in WAITING_INSERTS:
+        for change in changes:
+            reset("CREATE TABLE child (id serial PRIMARY KEY, k int REFERENCES t)")
+            check(ran("there", lambda: run_across(lock, text, lambda: other.run(change)),
+                      (text, change)), ["1"])
+
+
+def case_catalog_at_commit():
+    reset()
+    ran("returned", lambda: run_across(*WAITING_INSERTS[1], lambda: admin.run(
+        "CREATE DOMAIN later AS int")))
+    check(admin.run("SELECT v FROM e"), ["x"])
+
+
 def case_functions():
     reset("UPDATE t SET v = 100 WHERE k = 1")
     for call in ["set_config('app.x', '1', false)", "setval('e_id_seq', 7)", "setseed(0)",
