@@ -115,7 +115,7 @@ __attribute__((constructor)) static void watch_forks(void)
     pthread_atfork(NULL, NULL, start_unless_watching);
 }
 
-/* Precedes a sync, rename or unlink. Other threads are not counted, because their timing varies. */
+/* Marks a point for POWERLOSS_KILL_AT. Other threads are not counted: their timing varies. */
 static void take_step(void)
 {
     if (gettid() == getpid() && --steps_left == 0)
@@ -363,6 +363,9 @@ static void forget_names_locked(const struct file *dir)
     ops = fopen(path, "r");
     if (ops == NULL)
         return;
+    /* The list goes first, so that a kill cannot leave it naming a file that is gone. */
+    if (syscall(SYS_unlink, path) != 0)
+        give_up(path);
     while (fgets(line, sizeof line, ops) != NULL) {
         const char *victim = strrchr(line, '/') + 1;
         bool has_one = strncmp(line, "unlink/", 7) == 0 || strncmp(line, "rename/", 7) == 0 ||
@@ -372,11 +375,10 @@ static void forget_names_locked(const struct file *dir)
         if (has_one && victim[0] != '\0') {
             journal_path(side, victim);
             syscall(SYS_unlink, side);
+            take_step();
         }
     }
     fclose(ops);
-    if (syscall(SYS_unlink, path) != 0)
-        give_up(path);
 }
 
 static int sync_through(int fd, long call)

@@ -215,6 +215,14 @@ static void names_synced_stay(void **state)
     assert_int_equal(content(*state, "z", got, sizeof got), 0);
 }
 
+/* The fourth step is inside the directory's sync, when the journal has dropped the deleted file. */
+static void names_stay_after_a_kill_inside_their_sync(void **state)
+{
+    setenv("POWERLOSS_KILL_AT", "4", 1);
+    names_synced_stay(state);
+    unsetenv("POWERLOSS_KILL_AT");
+}
+
 static void moves_unsynced_are_undone(void **state)
 {
     char got[20];
@@ -466,6 +474,7 @@ int main(int argc, char **argv)
         TEST(content_unsynced_is_undone),
         TEST(names_unsynced_are_undone),
         TEST(names_synced_stay),
+        TEST(names_stay_after_a_kill_inside_their_sync),
         TEST(moves_unsynced_are_undone),
         TEST(moves_unsynced_from_a_removed_directory_are_lost),
         TEST(sectors_are_torn_by_seed),
