@@ -317,6 +317,9 @@ struct policy_use {
 /* Sets rte->policies and, of a target, dml.policies. The role must be subject to them. */
 enum status bind_policies(struct binder *b, const struct policy_use *use,
                           struct err *err) MRD_CHECKED;
+/* RS2: 42501 if what a policy takes from `r` had other labels or names at the time that is read. */
+enum status bind_policy_check_read(const struct policy_use *use, const struct rte *r,
+                                   struct err *err) MRD_CHECKED;
 
 /* bind_view.c */
 /* A view in FROM: its query, as a subquery that sees nothing around it. */

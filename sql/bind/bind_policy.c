@@ -7,6 +7,8 @@
 #include "sql/bind/bind_int.h"
 #include "sql/bind/kept.h"
 #include "sql/bind/policies.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
@@ -68,6 +70,60 @@ static enum status check_collations(const struct securing *s, const struct view_
     return ST_OK;
 }
 
+/* A condition may compare labels and the names of fields as text, and so let other rows through
+ * under those of the past. */
+static enum status check_type(const struct policy_use *use, enum sql_type type, struct err *err)
+{
+    if (values_read_alike(use->whose->bound, use->whose->catalog, type, 0))
+        return ST_OK;
+    return err_set(
+        err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+        "a policy of table \"%s\" uses a type or a whole row that has changed since that "
+        "time",
+        use->table->name);
+}
+
+static bool reads_earlier_catalog(const struct policy_use *use)
+{
+    return use->whose->bound->version < use->whose->catalog->version;
+}
+
+enum status bind_policy_check_read(const struct policy_use *use, const struct rte *r,
+                                   struct err *err)
+{
+    enum status st = ST_OK;
+
+    if (!reads_earlier_catalog(use))
+        return ST_OK;
+    for (size_t i = 0; i < r->n_columns; i++) {
+        if (r->uses[i] != 0)
+            TRY(check_type(use, r->types[i], err));
+    }
+    if (r->as_whole_row)
+        TRY(check_type(use, names_row_type_number(r->object), err));
+out:
+    return st;
+}
+
+static enum status check_casts(const struct securing *s, const struct object *policy)
+{
+    const struct catalog *today = s->use->whose->catalog;
+    struct refs all = {0};
+    enum status st = ST_OK;
+
+    if (reads_earlier_catalog(s->use) && !catalog_is_temp(policy->id))
+        all = refs_of(today, policy);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct object *type =
+            all.items[i].form == REF_CAST ? ref_target(today, policy, &all.items[i]) : NULL;
+
+        if (type != NULL)
+            TRY(check_type(s->use, object_type(type), s->err));
+    }
+out:
+    return st;
+}
+
 /* Stored SQL names objects by their ids, so the binder's own message would mean nothing. */
 static enum status explain_missing(const struct securing *s, enum status st)
 {
@@ -115,6 +171,7 @@ static enum status bind_stored(const struct securing *s, const struct view_def *
     TRY(rte_add(&k, r, 0, s->err));
     scope_add_rte(b, &k, r);
     TRY(explain_missing(s, bind_condition(b, &k, select->where, "POLICY", out, s->err)));
+    TRY(bind_policy_check_read(s->use, r, s->err));
 out:
     return st;
 }
@@ -153,6 +210,7 @@ static enum status bind_command(const struct securing *s, enum policy_command co
         if (stored == NULL)
             continue;
         TRY(bind_stored(s, stored, slot, &cond));
+        TRY(check_casts(s, o));
         if (!o->policy->restrictive) {
             bx_append(s->b, &permissive, &n_permissive, cond);
             continue;

@@ -479,6 +479,9 @@ static enum status whole_row(struct binder *b, struct block *k, struct block *ho
         own->names[n] = c->hidden ? NULL : c->name;
         if (c->rte != NULL)
             c->rte->as_whole_row = true;
+        /* A stored query has no name for a column that was added later, but its row shows it. */
+        if (today != NULL && c->hidden && c->rte != NULL)
+            c->rte->uses[c->column] |= RIGHT_SELECT;
         TRY(scope_value(b, k, home, i, pos, &value, err));
         bx_append(b, &values, &n, value);
     }

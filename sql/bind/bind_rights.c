@@ -410,11 +410,13 @@ static enum status secure_accesses(struct binder *b, const struct bind_access *e
 
         if (!is_secured(a))
             continue;
-        TRY(bind_policies(b,
-                          &(struct policy_use){a->object, today(a->whose, a->object), a->whose,
-                                               (struct rte *)(uintptr_t)a->rte, /* the binder's */
-                                               rights_of(a)},
-                          err));
+        const struct policy_use use = {a->object, today(a->whose, a->object), a->whose,
+                                       (struct rte *)(uintptr_t)a->rte, /* the binder's */
+                                       rights_of(a)};
+
+        TRY(bind_policies(b, &use, err));
+        for (const struct bind_access *sub = b->accesses; sub != before; sub = sub->next)
+            TRY(bind_policy_check_read(&use, sub->rte, err));
         TRY(check_past_functions(b, a->object, err));
         if (b->accesses == before)
             continue;

@@ -169,7 +169,18 @@ bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_
 struct type_comparison {
     const struct catalog *was, *is;
     struct uses seen;
+    bool by_text; /* labels must have kept their names */
 };
+
+static bool keeps_label_names(const struct enum_def *was, const struct enum_def *is)
+{
+    for (size_t i = 0, k = 0; i < is->n_labels && k < was->n_labels; i++) {
+        if (was->labels[k].id == is->labels[i].id &&
+            strcmp(was->labels[k++].name, is->labels[i].name) != 0)
+            return false;
+    }
+    return true;
+}
 
 static bool type_is_compatible(struct type_comparison *c, enum sql_type type, uint32_t domain);
 
@@ -213,18 +224,30 @@ static bool type_is_compatible(struct type_comparison *c, enum sql_type type, ui
     if (old->domain != NULL)
         return old->version == now->version &&
                type_is_compatible(c, old->domain->base, old->domain->over);
-    return old->labels != NULL ? enum_is_compatible(old->labels, now->labels)
-                               : fields_are_compatible(c, old, now);
+    if (old->labels == NULL)
+        return fields_are_compatible(c, old, now);
+    return enum_is_compatible(old->labels, now->labels) &&
+           (!c->by_text || keeps_label_names(old->labels, now->labels));
+}
+
+static bool compare_type(struct type_comparison c, enum sql_type type, uint32_t domain)
+{
+    bool are_compatible = type_is_compatible(&c, type, domain);
+
+    uses_fini(&c.seen);
+    return are_compatible;
 }
 
 bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
                            uint32_t domain)
 {
-    struct type_comparison c = {was, is, {.lists = true}};
-    bool are_compatible = type_is_compatible(&c, type, domain);
+    return compare_type((struct type_comparison){was, is, {.lists = true}, false}, type, domain);
+}
 
-    uses_fini(&c.seen);
-    return are_compatible;
+bool values_read_alike(const struct catalog *was, const struct catalog *is, enum sql_type type,
+                       uint32_t domain)
+{
+    return compare_type((struct type_comparison){was, is, {.lists = true}, true}, type, domain);
 }
 
 bool partition_has_left(const struct table *was, const struct table *is)

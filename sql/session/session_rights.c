@@ -178,6 +178,10 @@ static enum status find_schema(const struct session *s, const char *name, int64_
     if (id == 0 && name != NULL)
         return reject_no_schema(name, 0, err);
     *out = rights_schema(s->catalog, id);
+    if (id != 0 && catalog_object_by_id(s->catalog, id) != NULL)
+        return as_of_today(s, catalog_object_by_id(s->catalog, id), out);
+    if (!catalog_is_temp(id)) /* public has no row until it is changed */
+        *out = rights_schema(s->who.by, id);
     return id == 0 ? ST_NOTFOUND : ST_OK;
 }
 
