@@ -32,7 +32,7 @@ static const struct column_desc watch_columns[] = {
 enum status session_subscribe(struct session *s, struct err *err)
 {
     struct subscriber_options o = {
-        .pid = (uint32_t)s->env.pid, .database = s->database, .payer = tenancy_payer(&s->tenancy)};
+        .pid = (uint32_t)s->env.pid, .database = s->database, .payer = s->tenancy.payer};
     struct txn_patience how = session_patience(s);
     enum status st;
 

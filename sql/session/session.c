@@ -111,9 +111,13 @@ static enum status admit_client(struct sql_database *db, const struct sql_login 
 {
     enum status st = session_admit(db, login, err);
 
-    if (st != ST_OK || login == NULL || login->role == 0 || login->superuser)
+    if (st != ST_OK || login == NULL || login->role == 0)
         return st;
-    return tenancy_open(out, db->quotas, login->role, database, err);
+    if (!login->superuser)
+        return tenancy_open(out, db->quotas, login->role, database, err);
+    if (login->role != CATALOG_SUPERUSER) /* which cannot lose the attribute */
+        tenancy_open_exempt(out, db->quotas, login->role, database);
+    return ST_OK;
 }
 
 static void open_env(struct session *s, const struct session_options *opts)
@@ -340,6 +344,7 @@ void session_start_call(struct session *s, const struct sql_sink *sink)
     s->sink = sink;
     s->last = false;
     __atomic_store_n(&s->cancel, false, __ATOMIC_RELAXED);
+    tenancy_follow_role(&s->tenancy);
 }
 
 void session_report(struct session *s, const struct sql_sink *sink)

@@ -34,6 +34,7 @@ void session_use_catalog(struct session *s, struct catalog *c)
     session_know_roles(s);
     session_note_mode(s, c);
     quotas_refresh(s->db->quotas);
+    tenancy_follow_role(&s->tenancy);
     objectives_follow(s->db->objectives, c);
 }
 

@@ -198,13 +198,11 @@ enum status tenant_refuse_locked(struct quotas *q, struct tenant *t, enum quota_
                           advice[kind]);
 }
 
-/* The connection is counted before the other nodes are asked. So of two that arrive at once, at
- * least one sees the other. */
-static enum status connect_to(struct quotas *q, uint32_t id, struct tenant **out, struct err *err)
+/* Returns the tenant's connections on this node. */
+static int64_t count_connection(struct quotas *q, uint32_t id, struct tenant **out)
 {
     struct tenant *t;
-    enum status st = ST_OK;
-    int64_t n, limit;
+    int64_t n;
 
     pthread_mutex_lock(&q->mu);
     t = *out = find_or_add_locked(q, id);
@@ -212,7 +210,18 @@ static enum status connect_to(struct quotas *q, uint32_t id, struct tenant **out
     n = ++t->use.connections;
     pthread_mutex_unlock(&t->mu);
     pthread_mutex_unlock(&q->mu);
-    limit = t->limits[QUOTA_CONNECTIONS];
+    return n;
+}
+
+/* The connection is counted before the other nodes are asked. So of two that arrive at once, at
+ * least one sees the other. */
+static enum status connect_to(struct quotas *q, uint32_t id, struct tenant **out, struct err *err)
+{
+    const int64_t n = count_connection(q, id, out);
+    struct tenant *t = *out;
+    const int64_t limit = t->limits[QUOTA_CONNECTIONS];
+    enum status st = ST_OK;
+
     if (limit != QUOTA_UNLIMITED && (n > limit || n + quotas_remote_connections(q, id) > limit)) {
         pthread_mutex_lock(&t->mu);
         st = tenant_refuse_locked(q, t, QUOTA_CONNECTIONS, err);
@@ -226,7 +235,7 @@ enum status tenancy_open(struct tenancy *t, struct quotas *q, uint32_t role, uin
 {
     enum status st;
 
-    *t = (struct tenancy){.quotas = q, .any_limit = &q->any_limit};
+    *t = (struct tenancy){.payer = {q, {role, database}}, .quotas = q, .any_limit = &q->any_limit};
     quotas_refresh(q);
     TRY(connect_to(q, role, &t->tenants[0], err));
     TRY(connect_to(q, database, &t->tenants[1], err));
@@ -234,6 +243,11 @@ out:
     if (st != ST_OK)
         tenancy_close(t);
     return st;
+}
+
+void tenancy_open_exempt(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database)
+{
+    *t = (struct tenancy){.payer = {q, {role, database}}};
 }
 
 void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database)
@@ -254,6 +268,55 @@ void tenancy_close(struct tenancy *t)
         pthread_mutex_unlock(&t->quotas->mu);
     }
     *t = (struct tenancy){0};
+}
+
+static void add_temp_bytes(struct tenancy *t, int64_t more)
+{
+    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
+        pthread_mutex_lock(&t->tenants[i]->mu);
+        t->tenants[i]->temp_bytes += more;
+        pthread_mutex_unlock(&t->tenants[i]->mu);
+    }
+    t->temp_bytes += more;
+}
+
+/* Only committed changes of the role count. */
+static bool payer_is_exempt(const struct payer *p)
+{
+    struct catalog *c = catalog_cache_last(p->quotas->cache);
+    const bool is_exempt = c != NULL && roles_is_superuser(c, p->tenants[0]);
+
+    catalog_unref(c);
+    return is_exempt;
+}
+
+static void set_exempt(struct tenancy *t, bool is_exempt)
+{
+    const struct tenancy was = *t;
+
+    add_temp_bytes(t, -was.temp_bytes);
+    tenancy_close(t);
+    *t = (struct tenancy){
+        .payer = was.payer, .followed = was.followed, .has_limited_change = was.has_limited_change};
+    if (!is_exempt) {
+        t->quotas = t->payer.quotas;
+        t->any_limit = &t->quotas->any_limit;
+        for (size_t i = 0; i < 2; i++)
+            (void)count_connection(t->quotas, t->payer.tenants[i], &t->tenants[i]);
+    }
+    add_temp_bytes(t, was.temp_bytes);
+}
+
+void tenancy_follow_role(struct tenancy *t)
+{
+    bool is_exempt;
+
+    if (t->payer.quotas == NULL || t->followed == t->payer.quotas->catalog_from)
+        return;
+    t->followed = t->payer.quotas->catalog_from;
+    is_exempt = payer_is_exempt(&t->payer);
+    if (is_exempt != (t->quotas == NULL))
+        set_exempt(t, is_exempt);
 }
 
 bool tenancy_limits_cpu(const struct tenancy *t)
@@ -358,18 +421,11 @@ bool quotas_limit_storage(struct quotas *q, uint32_t tenant)
     return is_limited;
 }
 
-struct payer tenancy_payer(const struct tenancy *t)
-{
-    if (t->tenants[0] == NULL)
-        return (struct payer){0};
-    return (struct payer){t->quotas, {t->tenants[0]->id, t->tenants[1]->id}};
-}
-
 int64_t payer_charge_cpu(const struct payer *p, int64_t cpu_ns)
 {
     int64_t resume_mono = 0;
 
-    if (p->quotas == NULL || !quotas_limit_any(p->quotas))
+    if (p->quotas == NULL || !quotas_limit_any(p->quotas) || payer_is_exempt(p))
         return 0;
     pthread_mutex_lock(&p->quotas->mu);
     for (size_t i = 0; i < 2; i++) {
@@ -441,16 +497,6 @@ static enum status check_storage_of(struct quotas *q, uint32_t id, struct tenant
     st = check_storage(q, quotas_find_locked(q, id), err);
     pthread_mutex_unlock(&q->mu);
     return st;
-}
-
-static void add_temp_bytes(struct tenancy *t, int64_t more)
-{
-    for (size_t i = 0; i < 2 && t->tenants[i] != NULL; i++) {
-        pthread_mutex_lock(&t->tenants[i]->mu);
-        t->tenants[i]->temp_bytes += more;
-        pthread_mutex_unlock(&t->tenants[i]->mu);
-    }
-    t->temp_bytes += more;
 }
 
 enum status tenancy_charge_temp(struct tenancy *t, int64_t bytes, struct err *err)

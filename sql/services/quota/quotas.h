@@ -43,10 +43,19 @@ struct load_charge {
     int64_t bytes;
 };
 
+/* The role and the database of a client, also for work that another thread does for it. It may
+ * outlive the session. It is exempt while the role is a superuser. */
+struct payer {
+    struct quotas *quotas; /* NULL: it is exempt for good */
+    uint32_t tenants[2];
+};
+
 /* A session's tenants. Zeroed memory is a session that is exempt. Owner: the session. */
 struct tenancy {
-    struct quotas *quotas;
-    struct tenant *tenants[2]; /* its role and its database; NULL in a job */
+    struct payer payer;
+    tstamp followed;           /* quotas.catalog_from at the last tenancy_follow_role() */
+    struct quotas *quotas;     /* NULL while it is exempt */
+    struct tenant *tenants[2]; /* its role and its database; NULL then, and in a job */
     uint32_t job_database;
     const _Atomic bool *any_limit; /* some tenant of the cluster has a quota */
     int64_t cpu_ns;                /* the thread's CPU clock at the last charge; 0: none yet */
@@ -64,6 +73,11 @@ struct tenancy {
 /* Counts a connection. Returns 53300 if the role or the database has too many in the cluster. */
 enum status tenancy_open(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database,
                          struct err *err) MRD_CHECKED;
+/* For a superuser, which is exempt for as long as it is one. */
+void tenancy_open_exempt(struct tenancy *t, struct quotas *q, uint32_t role, uint32_t database);
+/* Ends or begins the exemption if the role has lost or got SUPERUSER. The connection is never
+ * refused, like one that is open when its quota is lowered. */
+void tenancy_follow_role(struct tenancy *t);
 /* For a job that runs a tenant's code. Only the storage quotas apply to it. */
 void tenancy_open_job(struct tenancy *t, struct quotas *q, uint32_t database);
 void tenancy_close(struct tenancy *t);
@@ -100,12 +114,6 @@ void tenancy_end_loads(struct tenancy *t);
 enum status tenancy_charge_notification(struct tenancy *t, uint32_t job_owner, size_t bytes,
                                         int64_t history_ns, struct err *err) MRD_CHECKED;
 
-/* A session's tenants, for work that another thread does for it. It may outlive the session. */
-struct payer {
-    struct quotas *quotas; /* NULL: it is exempt */
-    uint32_t tenants[2];
-};
-struct payer tenancy_payer(const struct tenancy *t);
 /* Returns the time at which the tenants' CPU time is paid for, or 0 if they have no such quota. */
 int64_t payer_charge_cpu(const struct payer *p, int64_t cpu_ns);
 

@@ -45,9 +45,9 @@ struct quotas {
     struct metric *m_refusals; /* may be NULL */
     unsigned n_cpus;
     _Atomic bool any_limit;
-    int64_t round_mono; /* owner: the thread of the rounds */
-    pthread_mutex_t mu; /* guards what follows */
-    tstamp catalog_from;
+    int64_t round_mono;          /* owner: the thread of the rounds */
+    _Atomic tstamp catalog_from; /* changed under mu */
+    pthread_mutex_t mu;          /* guards what follows */
     struct {
         ARRAY_OF(struct tenant *)
     } tenants; /* owned */
