@@ -5,6 +5,8 @@
 #include "base/mutant.h"
 #include "recovery/salvage/plan_int.h"
 
+enum { LEVELS_MAX = 64 }; /* more than partitions can nest; a report might have a cycle */
+
 struct planner {
     const struct recover_input *in;
     struct recover_plan *plan;
@@ -69,11 +71,44 @@ static enum status check_survivors(const struct planner *p, struct err *err)
                          "helps: run RESTORE CLUSTER on a new cluster.");
 }
 
-static const struct recover_outcome *find_excluded(const struct planner *p, uint32_t root)
+static const struct recover_outcome *find_family(const struct planner *p, uint32_t root)
 {
     for (size_t i = 0; i < p->excluded.n; i++)
         if (p->excluded.items[i].table->root == root)
             return &p->excluded.items[i];
+    return NULL;
+}
+
+/* Returns 0 unless the table is a partition at `ts`. */
+static uint32_t parent_at(const struct recover_report *r, uint32_t id, tstamp ts)
+{
+    size_t lo = 0, hi = r->tables.n;
+
+    while (lo < hi) {
+        size_t mid = lo + (hi - lo) / 2;
+
+        if (r->tables.items[mid].id < id)
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    for (; lo < r->tables.n && r->tables.items[lo].id == id; lo++)
+        if (table_exists_at(&r->tables.items[lo], ts))
+            return r->tables.items[lo].partition_of;
+    return 0;
+}
+
+/* A table is given up with those that are its partitions at `ts`, at any depth. */
+static const struct recover_outcome *find_excluded(const struct planner *p, uint32_t root,
+                                                   tstamp ts)
+{
+    for (int level = 0; root != 0 && level < LEVELS_MAX; level++) {
+        const struct recover_outcome *found = find_family(p, root);
+
+        if (found != NULL)
+            return found;
+        root = parent_at(p->plan->catalog, root, ts);
+    }
     return NULL;
 }
 
@@ -142,7 +177,8 @@ static const struct recover_table *lower_cut(struct planner *p, tstamp floor)
             struct coverage_step limit = {0};
             tstamp ts;
 
-            if (!table_exists_at(t, plan->survivors_cut) || find_excluded(p, t->root) != NULL)
+            if (!table_exists_at(t, plan->survivors_cut) || t->is_partitioned ||
+                find_excluded(p, t->root, plan->survivors_cut) != NULL)
                 continue;
             ts = coverage_highest(&p->coverage, t->span, plan->survivors_cut, &limit);
             if (ts < floor)
@@ -186,7 +222,7 @@ static void list_tables(struct planner *p, tstamp ts)
 
     for (size_t i = 0, end; i < r->tables.n; i = end) {
         struct recover_outcome o = {.table = &r->tables.items[i], .fate = RECOVER_TOO_NEW};
-        const struct recover_outcome *excluded = find_excluded(p, o.table->root);
+        const struct recover_outcome *excluded = find_excluded(p, o.table->root, ts);
 
         for (end = i; end < r->tables.n && r->tables.items[end].id == r->tables.items[i].id; end++)
             if (table_exists_at(&r->tables.items[end], ts))

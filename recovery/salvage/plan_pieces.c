@@ -61,7 +61,8 @@ void plan_assign_cut(struct recover_plan *plan, const struct coverage *c, tstamp
     covered = assign(&plan->pieces, &catalog, want);
     for (size_t i = 0; i < plan->tables.n; i++) {
         want.span = plan->tables.items[i].table->span;
-        if (plan->tables.items[i].fate == RECOVER_KEPT)
+        if (plan->tables.items[i].fate == RECOVER_KEPT &&
+            !plan->tables.items[i].table->is_partitioned)
             covered &= assign(&plan->pieces, c, want);
     }
     ASSERT(covered); /* G4 */

@@ -24,10 +24,12 @@ struct recover_holding {
 /* One version of a table's descriptor, in force during [from, until). */
 struct recover_table {
     uint32_t id;
-    uint32_t root;        /* the table in whose span its rows are stored; usually itself */
-    const char *name;     /* database.schema.table */
-    struct key_span span; /* all keys that begin with its id */
-    tstamp from, until;   /* `until` is TSTAMP_MAX for the current version */
+    uint32_t root;         /* the table in whose span its rows are stored; usually itself */
+    const char *name;      /* database.schema.table */
+    struct key_span span;  /* all keys that begin with its id */
+    tstamp from, until;    /* `until` is TSTAMP_MAX for the current version */
+    uint32_t partition_of; /* 0 unless it is a partition */
+    bool is_partitioned;   /* its span is empty, so no survivor needs to have it */
 };
 
 /* Keys that must stay in certain regions. Where entries overlap, the first one counts. */

@@ -28,6 +28,19 @@ static void put_table(struct buf *out, const struct recover_table *t)
     buf_put_u64(out, (uint64_t)t->until);
 }
 
+/* This last part is left out where it would say nothing. Earlier programs never write it. */
+static void put_partitions(struct buf *out, const struct recover_report *r)
+{
+    bool has_any = false;
+
+    for (size_t i = 0; i < r->tables.n; i++)
+        has_any |= r->tables.items[i].is_partitioned;
+    for (size_t i = 0; has_any && i < r->tables.n; i++) {
+        buf_put_u32(out, r->tables.items[i].partition_of);
+        buf_put_u8(out, r->tables.items[i].is_partitioned);
+    }
+}
+
 void recover_report_encode(struct buf *out, const struct recover_report *r)
 {
     size_t begin = out->len;
@@ -57,6 +70,7 @@ void recover_report_encode(struct buf *out, const struct recover_report *r)
         buf_put_bytes(out, bytes_str(r->residencies.items[i].object));
         buf_put_bytes(out, bytes_str(r->residencies.items[i].regions));
     }
+    put_partitions(out, r);
     buf_put_u64(out, XXH3_64bits(out->ptr + begin, out->len - begin));
 }
 
@@ -92,12 +106,20 @@ static void get_holding(struct rd *in, struct arena *mem, struct recover_holding
 
 static void get_table(struct rd *in, struct arena *mem, struct recover_table *out)
 {
-    out->id = rd_u32(in);
+    *out = (struct recover_table){.id = rd_u32(in)};
     out->root = rd_u32(in);
     out->name = rd_text(in, mem);
     out->span = get_span(in, mem);
     out->from = get_time(in);
     out->until = get_time(in);
+}
+
+static void get_partitions(struct rd *in, struct recover_report *r)
+{
+    for (size_t i = 0; i < r->tables.n; i++) {
+        r->tables.items[i].partition_of = rd_u32(in);
+        r->tables.items[i].is_partitioned = rd_u8(in) != 0;
+    }
 }
 
 static void get_fields(struct rd *in, struct recover_report *r)
@@ -126,6 +148,8 @@ static void get_fields(struct rd *in, struct recover_report *r)
         residency->object = rd_text(in, &r->mem);
         residency->regions = rd_text(in, &r->mem);
     }
+    if (rd_left(in) > 0)
+        get_partitions(in, r);
 }
 
 static bool checksum_matches(struct bytes in)

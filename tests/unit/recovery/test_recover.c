@@ -196,9 +196,13 @@ static void plan_recovery(struct memdisk *disk, tstamp backed_up_to, struct reco
     must(recover_report_describe(&r->report, r->survivor, &err), &err);
     r->report.cluster_id = r->folder.cluster_id;
     for (uint32_t i = 0; i < 3; i++)
-        *ARRAY_PUSH(&r->report.tables) = (struct recover_table){
-            i + 1, i + 1,     spans[i][0], {bytes_str(spans[i][0]), bytes_str(spans[i][1])},
-            1,     TSTAMP_MAX};
+        *ARRAY_PUSH(&r->report.tables) =
+            (struct recover_table){.id = i + 1,
+                                   .root = i + 1,
+                                   .name = spans[i][0],
+                                   .span = {bytes_str(spans[i][0]), bytes_str(spans[i][1])},
+                                   .from = 1,
+                                   .until = TSTAMP_MAX};
     must(recover_plan(&in, &r->plan, &err), &err);
 }
 

@@ -273,6 +273,42 @@ static void interleaved_tables_are_given_up_together(void **state)
     assert_int_equal(plan.tables.items[1].fate, RECOVER_GIVEN_UP);
 }
 
+/* Table a has the partition b, which has c. Table d was detached before the cut, and e after it. */
+static void add_partitions(void)
+{
+    reports[0].tables.items[0].is_partitioned = true;
+    reports[0].tables.items[1].is_partitioned = true;
+    reports[0].tables.items[1].partition_of = 'a';
+    add_table('c', 10, TSTAMP_MAX)->partition_of = 'b';
+    add_table('d', 500, TSTAMP_MAX);
+    add_table('d', 10, 500)->partition_of = 'a';
+    add_table('e', 950, TSTAMP_MAX);
+    add_table('e', 10, 950)->partition_of = 'a';
+}
+
+static void a_table_is_given_up_with_its_partitions_at_the_cut(void **state)
+{
+    (void)state;
+    add_partitions();
+    hold(0, "a", "d", 0, 700);
+    hold(0, "d", "", 0, 900);
+    lose("a");
+    assert_plan(RECOVER_FULL, 900);
+    assert_pieces(&plan.pieces, "1:d-e@0-900");
+    for (size_t i = 0; i < plan.tables.n; i++)
+        assert_int_equal(plan.tables.items[i].fate, i == 3 ? RECOVER_KEPT : RECOVER_GIVEN_UP);
+}
+
+static void a_partitioned_table_needs_no_survivor(void **state)
+{
+    (void)state;
+    add_partitions();
+    hold(0, "c", "", 0, 900);
+    assert_plan(RECOVER_FULL, 900);
+    for (size_t i = 0; i < plan.tables.n; i++)
+        assert_int_equal(plan.tables.items[i].fate, RECOVER_KEPT);
+}
+
 static void a_backup_is_continued_while_the_history_reaches_it(void **state)
 {
     (void)state;
@@ -318,8 +354,10 @@ static void a_report_file_is_read_back_whole_or_refused(void **state)
     (void)state;
     *ARRAY_PUSH(&reports[0].dead) = (struct backup_dead_span){span_of("x", "y"), 850};
     *ARRAY_PUSH(&reports[0].residencies) = (struct recover_residency){span_of("a", ""), "a", "eu"};
+    add_partitions();
     recover_report_encode(&file, &reports[0]);
     assert_int_equal(recover_report_decode(&reports[1], buf_bytes(&file), &err), ST_OK);
+    assert_int_equal(reports[1].tables.items[1].partition_of, 'a');
     recover_report_encode(&again, &reports[1]);
     assert_true(bytes_eq(buf_bytes(&file), buf_bytes(&again)));
     for (size_t i = 0; i < file.len; i++) {
@@ -348,6 +386,8 @@ int main(void)
         TEST(the_tables_are_those_of_the_cut),
         TEST(a_stale_replica_does_not_limit_the_times_before_its_table_existed),
         TEST(interleaved_tables_are_given_up_together),
+        TEST(a_table_is_given_up_with_its_partitions_at_the_cut),
+        TEST(a_partitioned_table_needs_no_survivor),
         TEST(a_backup_is_continued_while_the_history_reaches_it),
         TEST(needless_and_hopeless_recoveries_are_refused),
         TEST(a_report_file_is_read_back_whole_or_refused),

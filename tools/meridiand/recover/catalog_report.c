@@ -117,7 +117,9 @@ static void add_tables(struct recover_report *r, const struct history *h)
                 .name = full_name(h, t->id, &r->mem),
                 .span = {table_key(t->id, &r->mem), table_key(t->id + 1, &r->mem)},
                 .from = v->from,
-                .until = v->until};
+                .until = v->until,
+                .partition_of = t->partition_of,
+                .is_partitioned = t->partitioning != NULL};
     }
 }
 
