@@ -72,6 +72,26 @@ static struct guards sorted(struct guards all)
     return all;
 }
 
+/* Returns NULL if there are none. */
+static const char *guards_record(struct guards all)
+{
+    struct buf text = {0};
+
+    all = sorted(all);
+    for (size_t i = 0; i < all.n; i++)
+        buf_printf(&text, "%s%s", i > 0 ? "," : "", all.items[i]);
+    return all.n > 0 ? buf_finish(&text, all.mem) : NULL;
+}
+
+static const char *listed_name(const char *name, struct arena *mem)
+{
+    char *listed = arena_strdup(mem, name);
+
+    for (char *comma = strchr(listed, ','); comma != NULL; comma = strchr(comma, ','))
+        *comma = '_';
+    return listed;
+}
+
 static struct guards guards_parse(const char *record, size_t n_max, struct arena *mem)
 {
     struct guards all = {.mem = mem};
@@ -99,11 +119,9 @@ static void note_guard(struct walk *w, const char *kind, const struct table *of)
     const char *name = of->id == w->root->id       ? ""
                        : w->naming.name_of != NULL ? w->naming.name_of(w->naming.arg, of)
                                                    : of->name;
-    char *item = arena_printf(w->found.mem, "%s:%s", kind, name);
 
-    for (char *comma = strchr(item, ','); comma != NULL; comma = strchr(comma, ','))
-        *comma = '_';
-    guards_add(&w->found, item);
+    guards_add(&w->found,
+               arena_printf(w->found.mem, "%s:%s", kind, listed_name(name, w->found.mem)));
 }
 
 static void note_references(struct walk *w, const struct table *t, bool is_deleted)
@@ -209,14 +227,49 @@ static const char *widen_guards(const struct catalog *c, const struct table *t, 
     const struct guards present = guards_of(c, t, (struct guard_naming){0}, mem);
     const struct guards missing = guards_without(guards_parse(record, SIZE_MAX, mem), present);
     struct guards all = naming.name_of != NULL ? guards_of(c, t, naming, mem) : present;
-    struct buf text = {0};
 
     for (size_t i = 0; i < missing.n; i++)
         guards_add(&all, missing.items[i]);
-    all = sorted(all);
-    for (size_t i = 0; i < all.n; i++)
-        buf_printf(&text, "%s%s", i > 0 ? "," : "", all.items[i]);
-    return all.n > 0 ? buf_finish(&text, mem) : NULL;
+    return guards_record(all);
+}
+
+/* A record has no schemas. Its name means the table beside `t`, or else the only one of that name
+ * if it has the same owner: a stranger must not be able to redirect the wait. */
+static bool is_meant(const struct catalog *c, const struct object *t, const struct object *named)
+{
+    if (named->schema == t->schema)
+        return true;
+    for (const struct object *o = c->objects; o < c->objects + c->n_objects; o++) {
+        if (o->table != NULL && o->id != named->id && strcmp(o->name, named->name) == 0)
+            return false;
+    }
+    return named->owner == t->owner;
+}
+
+const char *expiry_guards_after_rename(const struct catalog *before, const struct catalog *after,
+                                       const struct table *t, const struct object *renamed,
+                                       struct arena *mem)
+{
+    const char *record = expiry_recorded(&expiry_waits[WAIT_FOR_GUARDS], before, t);
+    const char *from = listed_name(renamed->name, mem);
+    const char *to = listed_name(catalog_table_by_id(after, renamed->id)->name, mem);
+    const struct guards had = guards_of(before, t, (struct guard_naming){0}, mem);
+    const struct guards moved =
+        guards_without(had, guards_of(after, t, (struct guard_naming){0}, mem));
+    const struct guards recorded = guards_parse(record, SIZE_MAX, mem);
+    const struct guards open = guards_without(recorded, guards_without(had, moved));
+    struct guards all = guards_without(recorded, open);
+
+    if (moved.n == 0 && !is_meant(before, catalog_object_by_id(before, t->id), renamed))
+        return record;
+    for (size_t i = 0; i < open.n; i++) {
+        const char *item = open.items[i], *colon = strchr(item, ':');
+
+        if (colon != NULL && strcmp(colon + 1, from) == 0)
+            item = arena_printf(mem, "%.*s:%s", (int)(colon - item), item, to);
+        guards_add(&all, item);
+    }
+    return guards_record(all);
 }
 
 /* Both. */

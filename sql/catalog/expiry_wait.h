@@ -10,8 +10,8 @@
  *
  * A guard is known by its kind and the name of its table, as in "key:orders". So one that is
  * created again by hand counts, and a new one of another table does not. The table's own have no
- * name, because it may be restored under another. A restore follows the renames of other tables.
- * Pure functions over a snapshot.
+ * name, because it may be restored under another. A restore follows the renames of other tables,
+ * and so does a record while the table waits. Pure functions over a snapshot.
  */
 #ifndef MRD_SQL_CATALOG_EXPIRY_WAIT_H
 #define MRD_SQL_CATALOG_EXPIRY_WAIT_H
@@ -54,5 +54,10 @@ const char *expiry_lack(const struct expiry_wait *w, const struct catalog *c, co
 /* Returns the record that a restored copy of the table must have, or NULL. */
 const char *expiry_expected(const struct expiry_wait *w, const struct catalog *c,
                             const struct table *t, struct guard_naming naming, struct arena *mem);
+/* Returns the guards that `t` is to wait for once `renamed`, a table of `before`, has the name that
+ * it has in `after`. */
+const char *expiry_guards_after_rename(const struct catalog *before, const struct catalog *after,
+                                       const struct table *t, const struct object *renamed,
+                                       struct arena *mem);
 
 #endif

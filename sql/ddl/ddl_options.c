@@ -181,15 +181,58 @@ static const struct expiry_wait *satisfied_wait(const struct catalog *c, const s
     return NULL;
 }
 
+/* Returns the table that the change renames, as it was; or NULL. The tables that a restore renames
+ * while they are staged are not those that a record names. */
+static const struct object *renamed_table(struct change *c)
+{
+    const struct stmt *s = c->env->stmt;
+    const struct object *o;
+
+    if (s == NULL || s->kind != STMT_ALTER_TABLE || s->alter_table->n_actions != 1 ||
+        s->alter_table->actions[0].kind != ALTER_RENAME)
+        return NULL;
+    o = ddl_find(c, &s->alter_table->table);
+    return o != NULL && o->table != NULL && !is_staging_name(o->table->schema_name) ? o : NULL;
+}
+
+static enum status follow_rename(struct change *c, const struct object *renamed, struct err *err)
+{
+    const struct expiry_wait *w = &expiry_waits[WAIT_FOR_GUARDS];
+    const struct catalog *before = c->named;
+    struct catalog *after = NULL;
+    enum status st = ST_OK;
+
+    for (const struct object *o = before->objects; o < before->objects + before->n_objects; o++) {
+        const struct table *t = o->kind == OBJECT_COMMENT && strcmp(o->name, w->object) == 0
+                                    ? catalog_table_by_id(before, o->schema)
+                                    : NULL;
+        const char *record;
+
+        if (t == NULL || t->id == renamed->id || expiry_lack(w, before, t, c->mem) == NULL)
+            continue;
+        if (after == NULL)
+            TRY(ddl_catalog_so_far(c, &after, err));
+        record = expiry_guards_after_rename(before, after, t, renamed, c->mem);
+        if (strcmp(record, o->comment) != 0)
+            TRY(put_wait(c, t, w, record, err));
+    }
+out:
+    catalog_unref(after);
+    return st;
+}
+
 /* What a table waits for comes by changes of other objects, which may run at the same time. So the
  * record may outlast the wait, and goes with the first change that would start it again. */
 enum status ddl_follow_expiry_waits(struct change *c, struct err *err)
 {
     const struct catalog *before = c->named;
     struct uses *watching = watch_into(c->watch, NULL);
+    const struct object *renamed = renamed_table(c);
     struct catalog *after = NULL;
     enum status st = ST_OK;
 
+    if (renamed != NULL)
+        TRY(follow_rename(c, renamed, err));
     for (const struct object *o = before->objects; o < before->objects + before->n_objects; o++) {
         const struct expiry_wait *w = satisfied_wait(before, o, c->mem);
         const struct table *t;
