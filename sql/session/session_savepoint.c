@@ -62,6 +62,15 @@ bool session_keep_savepoints(struct session *s, enum status st)
     return true;
 }
 
+/* As in PostgreSQL, a READ ONLY that came after savepoint n ends with it. */
+static void release(struct session *s, size_t n)
+{
+    if (!s->routines.is_guest)
+        txn_release(s->txn, n);
+    s->no_writes = s->savepoints[n - 1].no_writes;
+    forget_after(s, n - 1);
+}
+
 /* The newest of that name, by its number; 0: none. */
 static size_t find(const struct session *s, const char *name)
 {
@@ -190,9 +199,7 @@ void session_release_subtxn(struct session *s)
     size_t n = s->n_savepoints;
     size_t outer = n > 1 ? s->savepoints[n - 2].settings : 0;
 
-    if (!s->routines.is_guest)
-        txn_release(s->txn, n);
-    forget_after(s, n - 1);
+    release(s, n);
     if (s->routines.marked && s->routines.settings_mark > outer)
         outer = s->routines.settings_mark;
     settings_release(s->settings, outer);
@@ -240,7 +247,6 @@ enum status session_savepoint_stmt(struct session *s, const struct txn_stmt *t,
                        "savepoint \"%s\" does not exist", t->savepoint);
     if (t->txn == TXN_ROLLBACK_TO)
         return roll_back_to(s, n, err);
-    txn_release(s->txn, n);
-    forget_after(s, n - 1);
+    release(s, n);
     return ST_OK;
 }
