@@ -268,11 +268,16 @@ static enum status rollback_subtxn(void *session, enum status st, struct err *er
     struct session *s = session;
 
     st = session_check_timeout(s, st, err);
-    if ((st != ST_REJECT &&
-         (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)) ||
-        limit_time(&s->env, NULL) != ST_OK) {
+    if (st != ST_REJECT &&
+        (st != ST_RETRY || strcmp(err->sqlstate, SQLSTATE_LOCK_NOT_AVAILABLE) != 0)) {
         session_release_subtxn(s);
         return st;
+    }
+    /* No handler runs once the time is up, so the client must not get an error that one expects. */
+    if (limit_time(&s->env, strcmp(err->sqlstate, SQLSTATE_QUERY_CANCELED) == 0 ? NULL : err) !=
+        ST_OK) {
+        session_release_subtxn(s);
+        return ST_REJECT;
     }
     err->st = st;
     session_name_types(s, err);
