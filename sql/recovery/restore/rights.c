@@ -140,10 +140,7 @@ static void require_parents(struct applicant *a, const struct table *t)
             restore_skips(c->request, key->parent))
             continue;
         parent = check_counterpart(c, catalog_object_by_id(c->then->catalog, key->parent));
-        if (key->interleaved)
-            require_owner(a, parent);
-        else
-            require(a, parent, RIGHT_REFERENCES);
+        require(a, parent, RIGHT_REFERENCES);
     }
 }
 
