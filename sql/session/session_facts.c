@@ -487,9 +487,8 @@ static const char *setting(void *arg, const char *name)
 {
     struct session *s = arg;
     const char *mode = transaction_mode(s, name);
-    const char *value = mode != NULL ? mode : settings_get(s->settings, name, NULL);
 
-    return value != NULL ? value : settings_source(s->settings, name);
+    return mode != NULL ? mode : settings_get(s->settings, name, NULL);
 }
 
 static enum status view_rows(void *arg, const char *view, const struct func_columns *columns,

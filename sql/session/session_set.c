@@ -272,16 +272,6 @@ static bool ignores_default(const struct catalog *c, const struct object *databa
     return is_superuser && strcasecmp(name, "include_placement") == 0;
 }
 
-/* Returns PostgreSQL's name for where a default is stored. */
-static const char *source_of_defaults(const struct session *s, uint32_t of, const char *prefix)
-{
-    if (strcmp(prefix, SETTING_FOR_ALL) == 0)
-        return "global";
-    if (strcmp(prefix, SETTING_PLAIN) != 0)
-        return "database user";
-    return of == s->database ? "database" : "user";
-}
-
 static void begin_with(struct session *s, const struct catalog *c, uint32_t of, const char *prefix,
                        const struct object *role)
 {
@@ -317,7 +307,6 @@ static void begin_with(struct session *s, const struct catalog *c, uint32_t of, 
         session_note_default(s, name);
         if (session_start_value(s, name, value, NULL) != ST_OK)
             continue; /* it does not fit any more: the default stays */
-        settings_tell_source(s->settings, name, source_of_defaults(s, of, prefix));
     }
     arena_fini(&mem);
 }

@@ -33,7 +33,6 @@ enum { APPLICATION_NAME = 0, N_DEFS = sizeof defs / sizeof defs[0] };
 struct value {
     char *now;
     char *at_start;       /* from the start-up packet: what RESET goes back to; NULL: the default */
-    const char *source;   /* of at_start, as pg_settings shows it; NULL: it is built in */
     char *after_commit;   /* SET LOCAL: what comes back at the end; NULL none */
     char *after_rollback; /* what was before the transaction; NULL unchanged in it */
     bool changed;         /* to be reported */
@@ -210,7 +209,6 @@ void settings_name_program(struct settings *s, const char *name)
     put(&s->values[APPLICATION_NAME].now, name);
     setting_make_printable(s->values[APPLICATION_NAME].now);
     put(&s->values[APPLICATION_NAME].at_start, s->values[APPLICATION_NAME].now);
-    s->values[APPLICATION_NAME].source = name[0] != '\0' ? "client" : NULL;
 }
 
 static bool affects_plans(const struct setting_def *d)
@@ -324,21 +322,6 @@ void settings_free(struct settings *s)
     zone_fini(&s->zone);
     free(s->user);
     free(s);
-}
-
-const char *settings_source(const struct settings *s, const char *name_and_suffix)
-{
-    const char *suffix = strchr(name_and_suffix, ' ');
-    const struct value *v;
-    char name[CUSTOM_NAME_USUAL];
-
-    if (suffix == NULL || strcmp(suffix, SETTING_SOURCE_SUFFIX) != 0)
-        return NULL;
-    (void)snprintf(name, sizeof name, "%.*s", (int)(suffix - name_and_suffix), name_and_suffix);
-    v = find_any(s, name) >= 0 ? &s->values[find_any(s, name)] : NULL;
-    if (v == NULL || v->source == NULL)
-        return NULL;
-    return strcmp(v->now, v->at_start) == 0 ? v->source : "session";
 }
 
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling)
@@ -566,19 +549,9 @@ enum status settings_start(struct settings *s, const char *name, const char *val
     enum status st = settings_set(s, name, value, false, false, err);
     int i = find_any(s, name);
 
-    if (st == ST_OK && i >= 0) {
+    if (st == ST_OK && i >= 0)
         put(&s->values[i].at_start, s->values[i].now);
-        s->values[i].source = "client";
-    }
     return st;
-}
-
-void settings_tell_source(struct settings *s, const char *name, const char *source)
-{
-    int i = find_any(s, name);
-
-    if (i >= 0 && s->values[i].at_start != NULL)
-        s->values[i].source = source;
 }
 
 void settings_reset_all(struct settings *s, bool in_txn)

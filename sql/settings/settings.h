@@ -45,13 +45,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
 /* As the client wants it from the start: RESET goes back to it. */
 enum status settings_start(struct settings *s, const char *name, const char *value,
                            struct err *err) MRD_CHECKED;
-/* Says where the value of settings_start() came from, if not from the client. `source` is static. */
-void settings_tell_source(struct settings *s, const char *name, const char *source);
-/* Returns pg_settings.source, which func_catalog.setting gives for a name with this suffix. NULL if
- * the name lacks it, or the session has begun with the built-in value. */
-#define SETTING_SOURCE_SUFFIX " source"
-const char *settings_source(const struct settings *s, const char *name_and_suffix);
-/* Like settings_start() for application_name, which takes any value. */
+/* The same for application_name, which takes any. */
 void settings_name_program(struct settings *s, const char *name);
 /* All but the two that say whose rights the session uses. */
 void settings_reset_all(struct settings *s, bool in_txn);

@@ -13,26 +13,16 @@ static const char *in_unit(const char *value, const char *unit, struct arena *me
                                                             : arena_strdup(mem, value);
 }
 
-struct listing {
-    const struct func_catalog *session;
-    struct virtual_rows *out;
-};
-
 static void put_setting(void *arg, const char *name, const char *value, const char *what)
 {
-    const struct listing *l = arg;
-    struct virtual_rows *out = l->out;
+    struct virtual_rows *out = arg;
     struct datum *row = PG_ROW(out, settings);
     struct setting_facts facts = settings_describe(name);
     const char *level = facts.context;
     bool is_fixed = strcmp(level, "internal") == 0;
     const char *now = in_unit(value, facts.unit, out->mem);
     const char *boot = is_fixed ? now : in_unit(facts.boot_value, facts.unit, out->mem);
-    const char *source = l->session->setting(
-        l->session->arg, arena_printf(out->mem, "%s" SETTING_SOURCE_SUFFIX, name));
 
-    if (source == NULL)
-        source = strcmp(now, boot) == 0 ? "default" : "session";
     pg_put_text(&row[pg_settings_name], arena_strdup(out->mem, name));
     pg_put_text(&row[pg_settings_setting], now);
     pg_put_text(&row[pg_settings_unit], facts.unit);
@@ -41,7 +31,7 @@ static void put_setting(void *arg, const char *name, const char *value, const ch
     pg_put_text(&row[pg_settings_short_desc], what == NULL ? NULL : arena_strdup(out->mem, what));
     pg_put_text(&row[pg_settings_context], facts.context);
     pg_put_text(&row[pg_settings_vartype], facts.type);
-    pg_put_text(&row[pg_settings_source], source);
+    pg_put_text(&row[pg_settings_source], strcmp(now, boot) == 0 ? "default" : "session");
     pg_put_text(&row[pg_settings_boot_val], boot);
     row[pg_settings_sourceline].null = true;
 }
@@ -51,8 +41,7 @@ static enum status fill_settings(const struct virtual_source *from, struct virtu
 {
     (void)err;
     if (from->env->catalog != NULL)
-        from->env->catalog->each_setting(from->env->catalog->arg, put_setting,
-                                         &(struct listing){from->env->catalog, out});
+        from->env->catalog->each_setting(from->env->catalog->arg, put_setting, out);
     return ST_OK;
 }
 
