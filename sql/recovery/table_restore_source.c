@@ -464,6 +464,29 @@ static void warn_of_abandoned_branch(struct planning *p, const char *former)
                        former);
 }
 
+/* `folder` was chosen for a backup that may be later than `limit`. Up to there, the folder of the
+ * other kind, the cluster's or the database's, may have a newer time than *io. */
+static enum status raise_to_other_folder(struct planning *p, struct backup_folder folder,
+                                         tstamp limit, tstamp *io, struct err *err)
+{
+    const struct ancestry of = ancestry_of(p);
+    const uint32_t chosen = database_folder_id(folder.cluster_id);
+    size_t i = 0;
+    tstamp last;
+    enum status st;
+
+    while (chosen != 0 && i < of.n && of.ids[i] != chosen)
+        i++;
+    if (i == of.n || (chosen != 0 && *io == 0))
+        return ST_OK;
+    folder.cluster_id = database_folder_name(database_folder_cluster(folder.cluster_id, &p->mem),
+                                             chosen != 0 ? 0 : of.ids[i], &p->mem);
+    st = backup_last_time(&folder, of.until[i] < limit ? of.until[i] : limit, &p->mem, &last, err);
+    if (st == ST_OK && last > *io)
+        *io = last;
+    return st;
+}
+
 /* Finds the newest time of the former cluster's backups that is part of this cluster's past and
  * later than the source. Backups of one database end before the time that this cluster took. */
 static enum status find_last_shared_time(struct planning *p, const struct restore_status *own,
@@ -481,6 +504,8 @@ static enum status find_last_shared_time(struct planning *p, const struct restor
     folder.cluster_id = p->request.cluster_id;
     if (st == ST_OK)
         st = backup_last_time(&folder, own->restored_to, &p->mem, &last, &why);
+    if (st == ST_OK)
+        st = raise_to_other_folder(p, folder, own->restored_to, &last, &why);
     st = unless_absent(&p->request, st, &why, err);
     p->request = request;
     *out = last > after ? last : own->restored_to;
