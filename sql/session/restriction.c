@@ -14,6 +14,7 @@ void restriction_begin(struct session *s, struct restriction *r, uint32_t owner)
 
     *r = (struct restriction){.outer = s->routines.restriction,
                               .rng = *s->rng,
+                              .no_writes = s->no_writes,
                               .n_made_portals = s->n_made_portals,
                               .n_deferred_triggers = deferred_triggers_mark(&s->deferred).n_events};
     rng_seed(s->rng, seed);
@@ -35,6 +36,7 @@ enum status restriction_end(struct session *s, enum status st, struct err *err)
     currvals_go_back(session_currvals(s), &r->currvals);
     currvals_release(session_currvals(s), &r->currvals);
     *s->rng = r->rng;
+    s->no_writes = r->no_writes;
     routine_resume_role(s, &r->as_owner);
     s->routines.restriction = r->outer;
     /* It would fire at the commit, where nothing restricts it. */

@@ -26,6 +26,7 @@ struct restriction {
     } locks; /* the session-level advisory locks that it holds, once for each time it took them */
     struct rng rng; /* the session's, which the operation does not use */
     struct currval_mark currvals;
+    bool no_writes; /* the session's */
 };
 
 void restriction_begin(struct session *s, struct restriction *r, uint32_t owner);
