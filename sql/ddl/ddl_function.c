@@ -19,6 +19,7 @@
 #include "sql/parse/stmt_kinds.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/reject.h"
+#include "sql/settings/setting_text.h"
 #include "sql/settings/settings.h"
 #include "sql/sysviews/virtual_pg.h"
 #include "txn/admin/version.h"
@@ -426,6 +427,8 @@ static enum status resolve_setting(const struct change *c, struct function_setti
     TRY(settings_set(trial, io->name, io->value, false, false, err));
     (void)settings_get(trial, io->name, &spelling);
     io->name = arena_strdup(c->mem, spelling);
+    if (io->from_current && io->value != NULL && strcmp(io->name, "search_path") == 0)
+        io->value = setting_canonical_path(io->value, c->mem);
 out:
     settings_free(trial);
     return st;

@@ -1,5 +1,7 @@
 #include "sql/settings/setting_text.h"
 
+#include "base/text.h"
+#include "sql/parse/deparse.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/utf8.h"
 
@@ -142,6 +144,21 @@ bool setting_next_schema(const char **at, char *out, size_t size)
     out[n] = 0;
     *at = p + (quoted && *p == '"');
     return true;
+}
+
+const char *setting_canonical_path(const char *path, struct arena *mem)
+{
+    const size_t size = strlen(path) + 1;
+    char *name = arena_alloc(mem, size);
+    struct buf out = {0};
+
+    while (setting_next_schema(&path, name, size)) {
+        buf_put(&out, ", ", out.len > 0 ? 2 : 0);
+        deparse_ident(&out, name);
+    }
+    if (out.len == 0)
+        deparse_ident(&out, "");
+    return buf_finish(&out, mem);
 }
 
 void setting_make_printable(char *name)

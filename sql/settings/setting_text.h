@@ -37,6 +37,8 @@ const char *setting_put_search_config(const char *v, char *room);
 
 /* Reads the next name of a list, folded unless it is quoted. Returns false at the end. */
 bool setting_next_schema(const char **at, char *out, size_t size);
+/* Returns the list as SET would store it. pg_dump does not fold the names of any other form. */
+const char *setting_canonical_path(const char *path, struct arena *mem);
 /* Other roles see application_name, so invalid bytes and control characters become '?'. */
 void setting_make_printable(char *name);
 bool setting_in_range(const char *v, long least, long most);

@@ -1,10 +1,14 @@
 /* Functions that are written in SQL, as pg_catalog shows them: rows of pg_proc, and the texts that \df and pg_dump ask for. */
 #include "sql/sysviews/pg_function.h"
 
+#include <stdlib.h>
+
+#include "base/check.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/func/func_poly.h"
 #include "sql/parse/deparse.h"
+#include "sql/settings/setting_text.h"
 #include "sql/sysviews/pg_int.h"
 #include "sql/sysviews/pg_recursion.h"
 #include "sql/types/array.h"
@@ -108,26 +112,19 @@ static void put_literal(struct buf *out, const char *text, size_t len)
     buf_put_u8(out, '\'');
 }
 
-/* A search path is a list of names, which may be quoted. Each becomes a literal. */
+/* Each schema that a session would take from the path becomes a literal. */
 static void put_path(const char *path, struct buf *out)
 {
-    do {
-        struct buf name = {0};
-        bool quoted = false;
+    const size_t size = strlen(path) + 1;
+    char *name = xmalloc(size);
+    size_t n = 0;
 
-        path += strspn(path, " ");
-        for (; *path != 0 && (quoted || *path != ','); path++) {
-            if (*path != '"')
-                buf_put_u8(&name, (uint8_t)*path);
-            else if (quoted && path[1] == '"')
-                buf_put_u8(&name, (uint8_t)*path++);
-            else
-                quoted = !quoted;
-        }
-        put_literal(out, (const char *)name.ptr, name.len);
-        buf_fini(&name);
-        put(out, *path == ',' ? ", " : "");
-    } while (*path++ == ',');
+    while (setting_next_schema(&path, name, size)) {
+        put(out, n++ > 0 ? ", " : "");
+        put_literal(out, name, strlen(name));
+    }
+    put(out, n == 0 ? "''" : "");
+    free(name);
 }
 
 static void put_settings(const struct function_def *f, struct buf *out)
