@@ -317,7 +317,9 @@ struct policy_use {
 /* Sets rte->policies and, of a target, dml.policies. The role must be subject to them. */
 enum status bind_policies(struct binder *b, const struct policy_use *use,
                           struct err *err) MRD_CHECKED;
-/* RS2: 42501 if what a policy takes from `r` had other labels or names at the time that is read. */
+/* Returns whether what is taken from `r` had today's labels and names at the time that is read. */
+bool rte_reads_as_today(const struct bind_rights *whose, const struct rte *r);
+/* RS2: 42501 unless that holds for what a policy takes from it. */
 enum status bind_policy_check_read(const struct policy_use *use, const struct rte *r,
                                    struct err *err) MRD_CHECKED;
 

@@ -70,12 +70,27 @@ static enum status check_collations(const struct securing *s, const struct view_
     return ST_OK;
 }
 
+static bool reads_earlier_catalog(const struct bind_rights *whose)
+{
+    return whose->bound->version < whose->catalog->version;
+}
+
+bool rte_reads_as_today(const struct bind_rights *whose, const struct rte *r)
+{
+    if (!reads_earlier_catalog(whose))
+        return true;
+    for (size_t i = 0; i < r->n_columns; i++) {
+        if (r->uses[i] != 0 && !values_read_alike(whose->bound, whose->catalog, r->types[i], 0))
+            return false;
+    }
+    return !r->as_whole_row ||
+           values_read_alike(whose->bound, whose->catalog, names_row_type_number(r->object), 0);
+}
+
 /* A condition may compare labels and the names of fields as text, and so let other rows through
  * under those of the past. */
-static enum status check_type(const struct policy_use *use, enum sql_type type, struct err *err)
+static enum status refuse_changed_type(const struct policy_use *use, struct err *err)
 {
-    if (values_read_alike(use->whose->bound, use->whose->catalog, type, 0))
-        return ST_OK;
     return err_set(
         err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
         "a policy of table \"%s\" uses a type or a whole row that has changed since that "
@@ -83,45 +98,28 @@ static enum status check_type(const struct policy_use *use, enum sql_type type, 
         use->table->name);
 }
 
-static bool reads_earlier_catalog(const struct policy_use *use)
-{
-    return use->whose->bound->version < use->whose->catalog->version;
-}
-
 enum status bind_policy_check_read(const struct policy_use *use, const struct rte *r,
                                    struct err *err)
 {
-    enum status st = ST_OK;
-
-    if (!reads_earlier_catalog(use))
-        return ST_OK;
-    for (size_t i = 0; i < r->n_columns; i++) {
-        if (r->uses[i] != 0)
-            TRY(check_type(use, r->types[i], err));
-    }
-    if (r->as_whole_row)
-        TRY(check_type(use, names_row_type_number(r->object), err));
-out:
-    return st;
+    return rte_reads_as_today(use->whose, r) ? ST_OK : refuse_changed_type(use, err);
 }
 
 static enum status check_casts(const struct securing *s, const struct object *policy)
 {
-    const struct catalog *today = s->use->whose->catalog;
+    const struct bind_rights *whose = s->use->whose;
     struct refs all = {0};
-    enum status st = ST_OK;
 
-    if (reads_earlier_catalog(s->use) && !catalog_is_temp(policy->id))
-        all = refs_of(today, policy);
+    if (reads_earlier_catalog(whose) && !catalog_is_temp(policy->id))
+        all = refs_of(whose->catalog, policy);
     for (size_t i = 0; i < all.n; i++) {
+        const struct ref *r = &all.items[i];
         const struct object *type =
-            all.items[i].form == REF_CAST ? ref_target(today, policy, &all.items[i]) : NULL;
+            r->form == REF_CAST ? ref_target(whose->catalog, policy, r) : NULL;
 
-        if (type != NULL)
-            TRY(check_type(s->use, object_type(type), s->err));
+        if (type != NULL && !values_read_alike(whose->bound, whose->catalog, object_type(type), 0))
+            return refuse_changed_type(s->use, s->err);
     }
-out:
-    return st;
+    return ST_OK;
 }
 
 /* Stored SQL names objects by their ids, so the binder's own message would mean nothing. */

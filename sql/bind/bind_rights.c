@@ -258,6 +258,8 @@ static bool past_showed_more(const struct binder *b)
 
         if (now != a->object && (now == NULL || showed_more(a, now)))
             return true;
+        if (a->whose->invoker != NULL && !rte_reads_as_today(a->whose, a->rte))
+            return true; /* a view may filter by labels or names as text */
         /* A function may be given a whole row, and pick a field by its name. */
         if (now != a->object && now->table != NULL && shared != NULL && shared->routines != NULL &&
             table_has_reused_name(a->object->table, now->table))

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "sql/bind/refs.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/roles.h"
 
@@ -179,6 +180,8 @@ static void visit(struct search *s, const struct object *o)
         s->found.rows |= table_has_lost_rows(s->then, o->table, s->now) ||
                          table_showed_more(o->table, now->table) ||
                          table_has_reused_name(o->table, now->table);
+        for (size_t i = 0; i < o->table->n_columns; i++)
+            s->found.code |= !values_read_alike(s->then, s->now, o->table->columns[i].type, 0);
         return;
     }
     s->found.code |= now == NULL || !same_code(o, now);

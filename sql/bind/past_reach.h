@@ -11,7 +11,7 @@
 #include "sql/catalog/names.h"
 
 struct past_changes {
-    bool code; /* a function or view was replaced or dropped, or a name may mean another one */
+    bool code; /* a function, view or label was changed, or a name may mean another object */
     bool rows; /* a table has lost a column or rows */
 };
 
