@@ -60,8 +60,9 @@ static void note(void *arg, const struct object *o, unsigned rights)
     }
 }
 
-/* Returns what the role has on the table or on any of its columns. */
-static unsigned audited_rights(const struct catalog *c, uint32_t role, uint32_t table)
+/* Returns what the role has on the table or on the column; on any column if that is NULL. */
+static unsigned audited_rights(const struct catalog *c, uint32_t role, uint32_t table,
+                               const char *column)
 {
     const struct object *o = catalog_object_by_id(c, table);
     unsigned held;
@@ -69,29 +70,34 @@ static unsigned audited_rights(const struct catalog *c, uint32_t role, uint32_t 
     if (o == NULL || o->table == NULL)
         return 0;
     held = rights_held(c, role, o, false);
-    for (size_t i = 0; i < o->table->n_columns; i++)
-        held |= rights_on_column(c, role, o, o->table->columns[i].id);
+    for (size_t i = 0; i < o->table->n_columns; i++) {
+        if (column == NULL || strcmp(o->table->columns[i].name, column) == 0)
+            held |= rights_on_column(c, role, o, o->table->columns[i].id);
+    }
     return held;
 }
 
 struct relatives {
     struct audit *audit;
     unsigned rights;
+    const char *column; /* a name, because its id differs among them; NULL: any */
 };
 
 static void note_relative(void *arg, const struct object *o)
 {
     const struct relatives *r = arg;
 
-    note(r->audit, o, r->rights & audited_rights(r->audit->s->who.by, r->audit->role, o->id));
+    note(r->audit, o,
+         r->rights & audited_rights(r->audit->s->who.by, r->audit->role, o->id, r->column));
 }
 
 /* A table shares its rows with its partitions and with the tables that it is a partition of. They
  * are named only for privileges that are not audited on the table itself. */
-static void note_relatives(struct audit *a, const struct table *t, unsigned rights)
+static void note_relatives(struct audit *a, const struct table *t, unsigned rights,
+                           const char *column)
 {
     const struct object *now = catalog_object_by_id(a->s->who.by, t->id);
-    struct relatives r = {a, rights};
+    struct relatives r = {a, rights, column};
 
     if (now != NULL)
         r.rights &= ~rights_held(a->s->who.by, a->role, now, false);
@@ -120,7 +126,7 @@ static void note_children(void *arg, const struct object *o, unsigned rights)
     struct audit *a = arg;
 
     if (o->table != NULL && (o->table->partitioning != NULL || o->table->partition_of != 0))
-        note_relatives(a, o->table, rights);
+        note_relatives(a, o->table, rights, NULL);
     for (size_t i = 0; o->table != NULL && i < o->table->n_references; i++) {
         const struct reference *r = &o->table->references[i];
         const struct object *child = catalog_object_by_id(a->catalog, r->child);
@@ -230,20 +236,35 @@ void session_audit_routine(void *session, const struct routine *r)
     arena_fini(&mem);
 }
 
+static const char *column_name(const struct table *t, uint32_t id)
+{
+    for (size_t i = 0; i < t->n_columns; i++) {
+        if (t->columns[i].id == id)
+            return t->columns[i].name;
+    }
+    return NULL;
+}
+
 void session_audit_statistics(void *session, uint32_t table, uint32_t column)
 {
     const struct session *s = session;
-    const char *audit = s->db->opts.audit;
-    const struct object *role = audit == NULL ? NULL : roles_find(s->who.by, NULL, audit);
-    const struct object *o = role == NULL ? NULL : catalog_object_by_id(s->who.by, table);
+    const struct catalog *c = s->who.by;
+    const char *audit = s->db->opts.audit, *name;
+    const struct object *role = audit == NULL ? NULL : roles_find(c, NULL, audit);
+    const struct object *o = role == NULL ? NULL : catalog_object_by_id(c, table);
     struct arena mem;
+    struct audit a = {.s = s, .catalog = c, .mem = &mem, .text = " "};
 
-    if (o == NULL || ((rights_held(s->who.by, role->id, o, false) |
-                       rights_on_column(s->who.by, role->id, o, column)) &
-                      RIGHT_SELECT) == 0)
+    if (o == NULL || o->table == NULL)
         return;
     arena_init(&mem, 0);
-    session_audit(s, arena_printf(&mem, "SELECT=%s via=pg_stats", name_field(s->who.by, o, &mem)));
+    a.role = role->id;
+    name = column_name(o->table, column);
+    note(&a, o, RIGHT_SELECT & audited_rights(c, a.role, table, name));
+    if (o->table->partitioning != NULL || o->table->partition_of != 0)
+        note_relatives(&a, o->table, RIGHT_SELECT, name);
+    if (a.text[1] != '\0')
+        session_audit(s, arena_printf(&mem, "%svia=pg_stats", a.text + 1));
     arena_fini(&mem);
 }
 
@@ -251,7 +272,7 @@ static bool audits_reads(const struct catalog *c, const char *audit_role, uint32
 {
     const struct object *role = roles_find(c, NULL, audit_role);
 
-    return role != NULL && (audited_rights(c, role->id, table) & RIGHT_SELECT) != 0;
+    return role != NULL && (audited_rights(c, role->id, table, NULL) & RIGHT_SELECT) != 0;
 }
 
 void session_audit_restored(const struct session *s, const struct catalog *then,
@@ -466,7 +487,7 @@ static void audit_truncated(const struct session *s, const struct stmt *stmt)
 
         if (o == NULL)
             continue;
-        note(&a, o, RIGHT_TRUNCATE & audited_rights(a.catalog, a.role, o->id));
+        note(&a, o, RIGHT_TRUNCATE & audited_rights(a.catalog, a.role, o->id, NULL));
         note_children(&a, o, RIGHT_TRUNCATE);
     }
     if (a.text[1] != '\0')
