@@ -2,7 +2,7 @@
  * Deletes expired rows that need more time than the job can spare, typically because of a large
  * cascade. Each is one DELETE with a long time limit, so the row and its children still go
  * atomically. Each database with such rows has a thread, so that one tenant's trigger holds up no
- * other's rows. The queue is in memory: after a restart the job finds the rows again.
+ * other's rows. The queue is in memory: the job finds the rows again after a restart or a pause.
  */
 #include <pthread.h>
 #include <stdlib.h>
@@ -12,11 +12,13 @@
 #include "base/clock.h"
 #include "sql/services/expiry.h"
 #include "sql/services/expiry_head_start.h"
+#include "txn/run.h"
 
 enum {
     PAUSE_MS = 500,
     CANCEL_AGAIN_MS = 10,
     CATALOG_WAIT_S = 5,
+    JOBS_WAIT_S = 5,
     /* A row that failed is tried again after this long, plus a multiple of the time it took. */
     RETRY_MIN_S = 30,
     RETRY_FACTOR = 10
@@ -27,6 +29,7 @@ struct slow_row {
     char *key;             /* owned; NULL: the slot is free */
     uint64_t number;       /* position in the queue */
     int64_t retry_mono_ns; /* 0: pending; else it has failed, and is forgotten then */
+    bool is_withdrawn;     /* the job was paused while it was pending */
     struct err why;
 };
 
@@ -34,10 +37,11 @@ struct worker {
     struct sql_database *db; /* NULL: the slot is free */
     uint32_t database;
     pthread_t thread;
-    clockid_t clock;         /* its CPU time */
-    bool is_done;            /* it has only to be joined */
-    struct session *running; /* borrowed, for cancelling */
-    uint32_t table, version; /* of the running DELETE */
+    clockid_t clock;            /* its CPU time */
+    bool is_done;               /* it has only to be joined */
+    struct session *running;    /* borrowed, for cancelling */
+    uint32_t table, version;    /* of the running DELETE */
+    const struct slow_row *row; /* that it is working on */
 };
 
 struct slow_rows {
@@ -47,7 +51,7 @@ struct slow_rows {
     struct worker workers[SLOW_ROWS_MAX];
     int64_t ended_cpu_ns; /* of the workers that are done */
     struct head_start head_start;
-    bool stopping;
+    bool stopping; /* written atomically, because it also cancels a read of the jobs */
 };
 
 struct slow_rows *slow_rows_new(void)
@@ -169,19 +173,19 @@ static struct slow_row *next_row_locked(struct slow_rows *q, uint32_t database)
     return next;
 }
 
-/* Returns false if the node is stopping. */
+/* Returns false if the node is stopping or the row is withdrawn. */
 static bool set_running(struct worker *w, struct session *s, const struct table *t)
 {
     struct slow_rows *q = w->db->slow_rows;
-    bool stopping;
+    bool is_wanted;
 
     pthread_mutex_lock(&q->mu);
     w->running = s;
     w->table = t->id;
     w->version = t->version;
-    stopping = q->stopping;
+    is_wanted = !q->stopping && !w->row->is_withdrawn;
     pthread_mutex_unlock(&q->mu);
-    return !stopping;
+    return is_wanted;
 }
 
 static enum status delete_row(struct worker *w, const struct slow_row *row, uint64_t *io_deleted,
@@ -226,11 +230,16 @@ static void *work(void *arg)
         struct err why;
         enum status st;
 
+        if (row->is_withdrawn) {
+            forget(row);
+            continue;
+        }
+        w->row = row;
         pthread_mutex_unlock(&q->mu);
         st = delete_row(w, row, &n_deleted, &why);
         pthread_mutex_lock(&q->mu);
         q->n_deleted += n_deleted;
-        if (st == ST_OK) {
+        if (st == ST_OK || row->is_withdrawn) {
             forget(row);
             continue;
         }
@@ -281,22 +290,70 @@ static bool join_workers_locked(struct slow_rows *q)
     return any;
 }
 
+static enum status read_is_paused(struct txn *t, void *arg, struct err *err)
+{
+    bool *is_paused = arg;
+    struct arena mem;
+    struct job *jobs;
+    size_t n;
+    enum status st;
+
+    *is_paused = false;
+    arena_init(&mem, 0);
+    TRY(jobs_list(t, TXN_LOCK_NONE, &mem, &jobs, &n, err));
+    for (size_t i = 0; i < n; i++)
+        *is_paused |= jobs[i].state == JOB_PAUSED && strcmp(jobs[i].kind, EXPIRY_JOB_KIND) == 0;
+out:
+    arena_fini(&mem);
+    return st;
+}
+
+/* A DELETE outlives the task that queued it, and the job may be on another node. So only the stored
+ * job tells of a pause. After a failure to read it, the next round tries again. */
+static bool must_withdraw(struct sql_database *db)
+{
+    struct slow_rows *q = db->slow_rows;
+    const struct txn_patience how = {mono_now() + JOBS_WAIT_S * (int64_t)NS_PER_S, &q->stopping};
+    bool has_pending, is_paused = false;
+    const struct txn_work read = {.body = read_is_paused, .arg = &is_paused, .mode = TXN_READ_ONLY};
+    struct err why;
+
+    pthread_mutex_lock(&q->mu);
+    has_pending = next_row_locked(q, 0) != NULL;
+    pthread_mutex_unlock(&q->mu);
+    return has_pending && txn_run(db->opts.space, read, &how, &why) == ST_OK && is_paused;
+}
+
+/* Every round cancels again, because a cancel that arrives before its statement has no effect. */
+static void cancel_withdrawn_locked(const struct slow_rows *q)
+{
+    for (const struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
+        if (w->running != NULL && w->row->is_withdrawn)
+            session_cancel(w->running);
+    }
+}
+
 int64_t slow_rows_round(struct sql_database *db)
 {
     struct slow_rows *q = db->slow_rows;
     struct catalog *c = catalog_cache_last(db->cache);
+    bool withdraws;
 
     if (c != NULL) /* the job may be on another node */
         slow_rows_cancel_outdated(q, c);
     catalog_unref(c);
+    withdraws = must_withdraw(db);
     pthread_mutex_lock(&q->mu);
     (void)join_workers_locked(q);
     for (struct slow_row *row = q->rows; !q->stopping && row < q->rows + SLOW_ROWS_MAX; row++) {
         if (row->retry_mono_ns != 0 && row->retry_mono_ns <= mono_now())
             forget(row);
-        if (row->key != NULL && row->retry_mono_ns == 0)
-            provide_worker_locked(db, row->database);
+        if (row->key == NULL || row->retry_mono_ns != 0)
+            continue;
+        row->is_withdrawn |= withdraws;
+        provide_worker_locked(db, row->database);
     }
+    cancel_withdrawn_locked(q);
     pthread_mutex_unlock(&q->mu);
     return PAUSE_MS * (int64_t)NS_PER_MS;
 }
@@ -306,7 +363,7 @@ void slow_rows_stop(struct sql_database *db)
     struct slow_rows *q = db->slow_rows;
 
     pthread_mutex_lock(&q->mu);
-    q->stopping = true;
+    __atomic_store_n(&q->stopping, true, __ATOMIC_RELAXED);
     while (join_workers_locked(q)) { /* a cancel that arrives before its statement has no effect */
         for (const struct worker *w = q->workers; w < q->workers + SLOW_ROWS_MAX; w++) {
             if (w->running != NULL)
