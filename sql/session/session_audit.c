@@ -268,11 +268,19 @@ void session_audit_statistics(void *session, uint32_t table, uint32_t column)
     arena_fini(&mem);
 }
 
-static bool audits_reads(const struct catalog *c, const char *audit_role, uint32_t table)
+/* Returns the table if reads of it are audited, else the nearest parent whose are, else NULL. */
+static const struct object *read_audited_as(const struct catalog *c, const char *audit_role,
+                                            uint32_t table)
 {
     const struct object *role = roles_find(c, NULL, audit_role);
+    const struct object *o = role == NULL ? NULL : catalog_object_by_id(c, table);
 
-    return role != NULL && (audited_rights(c, role->id, table, NULL) & RIGHT_SELECT) != 0;
+    while (o != NULL && o->table != NULL) {
+        if ((audited_rights(c, role->id, o->id, NULL) & RIGHT_SELECT) != 0)
+            return o;
+        o = o->table->partition_of != 0 ? catalog_object_by_id(c, o->table->partition_of) : NULL;
+    }
+    return NULL;
 }
 
 void session_audit_restored(const struct session *s, const struct catalog *then,
@@ -281,8 +289,8 @@ void session_audit_restored(const struct session *s, const struct catalog *then,
     const char *audit = s->db->opts.audit;
     struct arena mem;
 
-    if (audit == NULL ||
-        !(audits_reads(then, audit, table->id) || audits_reads(s->who.by, audit, table->id)))
+    if (audit == NULL || (read_audited_as(then, audit, table->id) == NULL &&
+                          read_audited_as(s->who.by, audit, table->id) == NULL))
         return;
     arena_init(&mem, 0);
     session_audit(s, arena_printf(&mem, "SELECT=%s via=restore", name_field(then, table, &mem)));
@@ -292,13 +300,14 @@ void session_audit_restored(const struct session *s, const struct catalog *then,
 void session_audit_explained(const struct session *s, uint32_t table)
 {
     const struct catalog *c = s->who.by;
+    const char *audit = s->db->opts.audit;
+    const struct object *o = audit == NULL ? NULL : read_audited_as(c, audit, table);
     struct arena mem;
 
-    if (s->db->opts.audit == NULL || !audits_reads(c, s->db->opts.audit, table))
+    if (o == NULL)
         return;
     arena_init(&mem, 0);
-    session_audit(s, arena_printf(&mem, "SELECT=%s via=explain",
-                                  name_field(c, catalog_object_by_id(c, table), &mem)));
+    session_audit(s, arena_printf(&mem, "SELECT=%s via=explain", name_field(c, o, &mem)));
     arena_fini(&mem);
 }
 
@@ -331,6 +340,7 @@ struct audit_trail *audit_trail_new(const struct session *s)
 void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
 {
     struct audit_trail *t = trail;
+    const struct object *o;
     struct arena mem;
     const char *what;
 
@@ -341,12 +351,12 @@ void audit_trail_note(void *trail, const struct catalog *c, uint32_t table)
             return;
     }
     /* A change shows the whole row, so one audited column is enough. */
-    if (!audits_reads(c, t->db->opts.audit, table))
+    o = read_audited_as(c, t->db->opts.audit, table);
+    if (o == NULL)
         return;
     *ARRAY_PUSH(&t->logged) = table;
     arena_init(&mem, 0);
-    what = arena_printf(&mem, "SELECT=%s via=changes",
-                        name_field(c, catalog_object_by_id(c, table), &mem));
+    what = arena_printf(&mem, "SELECT=%s via=changes", name_field(c, o, &mem));
     log_audit(t->db->opts.log, LOG_INFO, "sql.audit", WHO_FORMAT "%s" WHERE_FORMAT, t->client,
               t->user, t->role, what, t->database);
     audit_table_access(
@@ -379,7 +389,7 @@ bool session_audit_slot(void *session, const struct catalog *then, uint32_t tabl
 
     if (s->db->opts.audit == NULL)
         return true;
-    if (!audits_reads(c, s->db->opts.audit, table))
+    if (read_audited_as(c, s->db->opts.audit, table) == NULL)
         return false;
     t = audit_trail_new(s);
     audit_trail_note(t, c, table);
