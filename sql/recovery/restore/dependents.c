@@ -9,7 +9,6 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/publication.h"
-#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
@@ -27,26 +26,6 @@ struct search {
     } found;
     const struct ref_link *const *body_users; /* of `then`; only while dependents are found */
 };
-
-static bool may_create(const struct search *s, const struct object *o)
-{
-    const unsigned needed = RIGHT_CREATE | RIGHT_USAGE;
-    uint32_t id = catalog_schema(s->now, catalog_schema_name(s->then, o->schema));
-    const struct object schema = rights_schema(s->now, id);
-
-    return (rights_held(s->now, s->r->role, &schema, false) & needed) == needed;
-}
-
-/* RT10. Only a superuser may add a schema to a publication. */
-static bool is_allowed(const struct search *s, const struct dependent *d)
-{
-    uint32_t role = s->r->role;
-
-    return role == 0 || (rights_owns(s->now, role, d->object) &&
-                         (d->now == NULL || rights_owns(s->now, role, d->now)) &&
-                         (d->kind != DEPENDENT_MEMBERSHIP || d->item->table != NULL) &&
-                         (d->kind != DEPENDENT_OBJECT || may_create(s, d->object)));
-}
 
 /* A partition that is attached to it, for one, could be read by that role. */
 static bool is_impostor(const struct search *s, const struct dependent *d)
@@ -112,7 +91,9 @@ static const char *why_not_added(const struct search *s, const struct dependent 
     if (has_changed_hands(s, d))
         return d->object->domain != NULL ? "its domain has another owner"
                                          : "its table has another owner";
-    return is_allowed(s, d) ? NULL : "that needs the rights of another role";
+    return dependent_is_allowed(d, s->r, s->then, s->now, s->mem)
+               ? NULL
+               : "that needs the rights of another role";
 }
 
 static void add(struct search *s, struct dependent d)

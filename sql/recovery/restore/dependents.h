@@ -55,6 +55,9 @@ bool dependent_index_is_inherited(const struct catalog *then, const struct table
 const char *dependent_rule_name(const struct object *rule);
 /* Says that it is not restored, and why if that is known. */
 const char *dependent_warning(const struct dependent *d, struct arena *mem);
+/* Could the request's role add it by itself? */
+bool dependent_is_allowed(const struct dependent *d, const struct restore_spec *r,
+                          const struct catalog *then, const struct catalog *now, struct arena *mem);
 /* Do the names of its statements mean the same in the later catalog `now`, and may it be added? */
 bool dependent_holds(const struct dependent *d, const struct restore_spec *r,
                      const struct catalog *then, const struct catalog *now, struct arena *mem);

@@ -2,8 +2,14 @@
 
 #include "base/check.h"
 #include "recovery/format/stored_file.h"
+#include "sql/bind/refs.h"
+#include "sql/catalog/dump_options.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/trigger.h"
+#include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/history_search.h"
@@ -128,6 +134,40 @@ static void require_need(void *arg, const struct object *needed)
         require(a, overloads[i], RIGHT_EXECUTE);
 }
 
+/* `all` are references of `part`. Extensions are not among its needs, and are used in the schemas
+ * that they have today. An index finds a default operator class without naming its schema, and one
+ * that a copy has borrowed is not there by anybody's choice. */
+static void require_extensions(struct applicant *a, const struct object *part, struct refs all)
+{
+    const struct restore_check *c = a->c;
+
+    for (const struct ref *r = all.items; r < all.items + all.n; r++) {
+        const struct object *was = ref_target(c->then->catalog, part, r), *is;
+
+        if (was == NULL || was->extension == NULL ||
+            restore_creates(c->request, c->then->catalog, was) ||
+            (r->part == PART_INDEX && r->form == REF_OBJECT) ||
+            restore_drops_reference(c->request, part, r))
+            continue;
+        is = extension_installed(c->now, was->extension->of);
+        if (is != NULL && !extension_is_lent(c->now, is) && !extension_is_staged(c->now, is))
+            require_on_schema(a, extension_schema_name(c->now, is), RIGHT_USAGE);
+    }
+}
+
+static void require_all_extensions(struct applicant *a, const struct object *o)
+{
+    const struct catalog *then = a->c->then->catalog;
+    const struct trigger_list triggers = triggers_of(then, o->id);
+    const struct row_policies policies = row_policies_of(then, o->id);
+
+    require_extensions(a, o, refs_of(then, o));
+    for (size_t i = 0; i < triggers.n; i++)
+        require_extensions(a, triggers.items[i], refs_of(then, triggers.items[i]));
+    for (size_t i = 0; i < policies.n; i++)
+        require_extensions(a, policies.items[i], refs_of(then, policies.items[i]));
+}
+
 static void require_parents(struct applicant *a, const struct table *t)
 {
     const struct restore_check *c = a->c;
@@ -140,6 +180,8 @@ static void require_parents(struct applicant *a, const struct table *t)
             restore_skips(c->request, key->parent))
             continue;
         parent = check_counterpart(c, catalog_object_by_id(c->then->catalog, key->parent));
+        if (parent != NULL)
+            require_on_schema(a, catalog_schema_name(c->now, parent->schema), RIGHT_USAGE);
         require(a, parent, RIGHT_REFERENCES);
     }
 }
@@ -181,6 +223,7 @@ static void require_object(struct applicant *a, const struct object *o)
                                            : catalog_schema_name(c->then->catalog, o->schema),
                           RIGHT_CREATE);
     restore_each_need(c, o, require_need, a);
+    require_all_extensions(a, o);
     if (o->table != NULL)
         require_parents(a, o->table);
     if (o->function != NULL)
@@ -217,8 +260,18 @@ static void require_dependents(struct applicant *a)
         restore_find_dependents(c->request, c->then->catalog, c->now, c->then->mem);
 
     for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
-        if (d->kind != DEPENDENT_LOST && d->kind != DEPENDENT_MEMBERSHIP)
-            dump_each_need(c->then, d->object, require_need, a);
+        const struct object *part;
+        struct refs of_part;
+
+        if (d->kind == DEPENDENT_LOST || d->kind == DEPENDENT_MEMBERSHIP)
+            continue;
+        dump_each_need(c->then, d->object, require_need, a);
+        if (d->kind == DEPENDENT_OBJECT) {
+            require_all_extensions(a, d->object);
+        } else {
+            of_part = check_refs_of_dependent(c->then->catalog, d, &part);
+            require_extensions(a, part, of_part);
+        }
     }
 }
 
