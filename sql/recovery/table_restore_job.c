@@ -346,7 +346,9 @@ enum status restore_find_later_positions(struct restore_run *run, struct err *er
 
     run->later = later_positions_of(r, run->source->all, run->then, &run->mem);
     TRY(later_positions_from_history(&run->later, r, run->source, run->db->opts.space, &how, err));
-    if (r->destination[0] != '\0' && !r->latest)
+    if (r->latest)
+        TRY(later_positions_from_rows(&run->later, r, run->source, run->then, err));
+    else if (r->destination[0] != '\0')
         TRY(look_at_backups(run, &how, err));
     if (r->inert)
         return ST_OK;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/cluster_mode.h"
+#include "sql/recovery/restore/column_sequences.h"
 #include "sql/recovery/restore/sequences.h"
 
 enum { SCHEMA_CHANGES_MAX = 1000 }; /* that are looked at; each takes a read of the catalog */
@@ -342,6 +343,44 @@ enum status later_positions_from(struct later_positions *p, struct restore_sourc
                                  struct err *err)
 {
     return note_all(p, &(struct step){.at = later, .same_cluster = true}, err);
+}
+
+static enum status note_column(struct later_positions *all, struct restore_source *source,
+                               const struct catalog *then, const struct table *t, size_t column,
+                               struct err *err)
+{
+    const struct object *used = sequence_of_column(then, t, column);
+    enum status st = ST_OK;
+
+    if (used == NULL)
+        used = sequence_in_code(then, t, column);
+    for (struct later_position *p = all->items; used != NULL && p < all->items + all->n; p++) {
+        const struct sequence *s = p->of.sequence->sequence;
+        struct sequence_state state = {.last = s->increment > 0 ? s->min : s->max};
+
+        if (p->of.sequence != used && !default_names_sequence(then, t, column, p->of.sequence))
+            continue;
+        TRY(restore_sequence_pass_column(source, t, column, s, &state, err));
+        note_state(p, s, &state);
+    }
+out:
+    return st;
+}
+
+enum status later_positions_from_rows(struct later_positions *p, const struct restore_spec *r,
+                                      struct restore_source *source, const struct catalog *then,
+                                      struct err *err)
+{
+    enum status st = ST_OK;
+
+    for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
+        if (o->table == NULL || o->table->partitioning != NULL || !restore_includes(r, then, o))
+            continue;
+        for (size_t i = 0; i < o->table->n_columns; i++)
+            TRY(note_column(p, source, then, o->table, i, err));
+    }
+out:
+    return st;
 }
 
 /* The drop of a sequence lies after `low`, and no later than just after `high`. */

@@ -38,6 +38,11 @@ enum status later_positions_from_history(struct later_positions *p, const struct
                                          struct restore_source *source, struct txn_space *space,
                                          const struct txn_patience *how,
                                          struct err *err) MRD_CHECKED;
+/* Adds the furthest values in the restored columns that use them. Salvaged rows may be newer than
+ * the source's positions. `then` is the catalog of the source's database. */
+enum status later_positions_from_rows(struct later_positions *p, const struct restore_spec *r,
+                                      struct restore_source *source, const struct catalog *then,
+                                      struct err *err) MRD_CHECKED;
 /* Adds their positions in a later state of the source's cluster. */
 enum status later_positions_from(struct later_positions *p, struct restore_source *later,
                                  struct err *err) MRD_CHECKED;
