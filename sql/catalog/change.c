@@ -538,12 +538,17 @@ static bool journal_since(const struct catalog *was, const struct catalog *is, s
            out->mode.kind == CLUSTER_MODE_READ_WRITE && catalog_text_rules(was) == out->rules;
 }
 
-static bool concerns(const struct catalog *all, uint32_t id, uint32_t database)
+static bool concerns(const struct catalog *was, const struct catalog *is, uint32_t id,
+                     uint32_t database)
 {
+    const struct catalog *all = catalog_object_by_id(was, id) != NULL ? was : is;
     const struct object *o = catalog_object_by_id(all, id);
-    const uint32_t home = o == NULL ? 0 : o->kind == OBJECT_DATABASE ? id : catalog_home(all, o);
+    uint32_t home;
 
-    return o != NULL && (home == 0 || home == database);
+    if (o == NULL || (all == is && o->role != NULL)) /* nothing names a new role yet */
+        return false;
+    home = o->kind == OBJECT_DATABASE ? id : catalog_home(all, o);
+    return home == 0 || home == database;
 }
 
 bool catalog_differs_only_elsewhere(const struct catalog *was, const struct catalog *is,
@@ -554,8 +559,7 @@ bool catalog_differs_only_elsewhere(const struct catalog *was, const struct cata
     if (!journal_since(was, is, &j))
         return false;
     for (size_t i = 0; i < j.n; i++) {
-        if (j.items[i].changed >= was->version &&
-            (concerns(was, j.items[i].id, database) || concerns(is, j.items[i].id, database)))
+        if (j.items[i].changed >= was->version && concerns(was, is, j.items[i].id, database))
             return false;
     }
     return true;

@@ -37,7 +37,8 @@ enum status catalog_journal_read(struct txn *t, struct arena *mem, struct catalo
  * new names to `changed`, or sets its `all` if those do not tell who is affected. */
 bool catalog_changed_for(const struct catalog *was, const struct catalog *is, uint32_t database,
                          struct uses *changed);
-/* Returns whether those changes are known to have written only other databases and their contents. */
+/* Returns whether those changes are known to have written only new roles, other databases and
+ * their contents. */
 bool catalog_differs_only_elsewhere(const struct catalog *was, const struct catalog *is,
                                     uint32_t database);
 

@@ -242,8 +242,9 @@ def case_other_database():
     admin.run("CREATE DATABASE elsewhere")
     other = Client("off", LEADER, database="elsewhere")
     changes = ["CREATE TABLE x (k int)", "DROP TABLE x", "CREATE TYPE y AS ENUM ('a')",
-               "DROP TYPE y", "CREATE DATABASE third", "DROP DATABASE third"]
+               "DROP TYPE y", "CREATE DATABASE third", "DROP DATABASE third", "CREATE ROLE new"]
     for lock, text in WAITING_INSERTS:
+        admin.run("DROP ROLE IF EXISTS new")
         for change in changes:
             reset("CREATE TABLE child (id serial PRIMARY KEY, k int REFERENCES t)")
             check(ran("there", lambda: run_across(lock, text, lambda: other.run(change)),
