@@ -128,13 +128,14 @@ const char *setting_put_date_style(const char *v, struct text_style style, char 
 
 bool setting_next_schema(const char **at, char *out, size_t size)
 {
-    const char *p = *at + strspn(*at, " ,");
+    static const char separators[] = ", \t\n\r\f";
+    const char *p = *at + strspn(*at, separators);
     bool quoted = *p == '"';
     size_t n = 0;
 
     if (*p == 0)
         return false;
-    for (p += quoted; *p != 0 && (quoted ? *p != '"' || p[1] == '"' : *p != ',' && *p != ' ');
+    for (p += quoted; *p != 0 && (quoted ? *p != '"' || p[1] == '"' : !strchr(separators, *p));
          p++) {
         if (quoted && *p == '"')
             p++;
