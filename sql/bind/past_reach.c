@@ -73,7 +73,7 @@ static bool is_spelled(const struct search *s, const char *name)
 static bool is_searched(const struct object *o)
 {
     return (o->function != NULL || o->view != NULL || o->table != NULL || o->domain != NULL ||
-            o->composite != NULL) &&
+            o->composite != NULL || o->labels != NULL) &&
            !catalog_is_temp(o->id);
 }
 
@@ -136,6 +136,20 @@ static bool same_code(const struct object *then, const struct object *now)
     return !view_showed_more(then->view, now->view);
 }
 
+/* A body may take a whole row, and look at its names and labels as text. */
+static bool columns_read_alike(const struct search *s, const struct table *then,
+                               const struct table *now)
+{
+    for (const struct column *was = then->columns; was < then->columns + then->n_columns; was++) {
+        const struct column *is = was->hidden ? NULL : table_find_column(now, was->id);
+
+        if (is != NULL &&
+            (strcmp(was->name, is->name) != 0 || !values_read_alike(s->then, s->now, was->type, 0)))
+            return false;
+    }
+    return true;
+}
+
 static bool keeps_name(const struct search *s, uint32_t id)
 {
     const struct object *a = catalog_object_by_id(s->then, id),
@@ -152,8 +166,7 @@ static void reach_object(struct search *s, const struct object *o, bool by_name)
 {
     uint32_t at = (uint32_t)(o - s->then->objects);
 
-    if (by_name && !keeps_name(s, o->id))
-        *(o->table != NULL ? &s->found.rows : &s->found.code) = true;
+    s->found.code |= by_name && !keeps_name(s, o->id);
     if (!s->seen[at])
         s->pending[s->n_pending++] = at;
     s->seen[at] = true;
@@ -180,11 +193,12 @@ static void visit(struct search *s, const struct object *o)
         s->found.rows |= table_has_lost_rows(s->then, o->table, s->now) ||
                          table_showed_more(o->table, now->table) ||
                          table_has_reused_name(o->table, now->table);
-        for (size_t i = 0; i < o->table->n_columns; i++)
-            s->found.code |= !values_read_alike(s->then, s->now, o->table->columns[i].type, 0);
+        s->found.code |= now != NULL && !columns_read_alike(s, o->table, now->table);
         return;
     }
     s->found.code |= now == NULL || !same_code(o, now);
+    if (o->labels != NULL || o->composite != NULL)
+        s->found.code |= !values_read_alike(s->then, s->now, object_type(o), 0);
     if (o->function != NULL && o->function->aggregate == NULL && o->function->form == BODY_STRING)
         read_body(s, o);
     refs = refs_of(s->then, o);
@@ -210,10 +224,8 @@ static void reach_named(struct search *s)
 /* A new overload or namesake may have taken over what the words mean. */
 static void find_new_names(struct search *s)
 {
-    for (const struct object *o = s->now->objects; o < s->now->objects + s->now->n_objects; o++) {
-        if (may_be_named(s, s->now, o) && !keeps_name(s, o->id))
-            *(o->table != NULL ? &s->found.rows : &s->found.code) = true;
-    }
+    for (const struct object *o = s->now->objects; o < s->now->objects + s->now->n_objects; o++)
+        s->found.code |= may_be_named(s, s->now, o) && !keeps_name(s, o->id);
 }
 
 struct past_changes past_reach_changes(const struct past_reach *reach, struct arena *mem)
