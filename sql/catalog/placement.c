@@ -205,18 +205,34 @@ const char *place_rows_text(const struct table *t, const struct placed_value *va
     return buf_finish(&out, mem);
 }
 
+bool place_has_any_residency(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->n_tables; i++) {
+        if (place_has_residency(c, c->tables[i]))
+            return true;
+    }
+    return false;
+}
+
+/* These classes name objects only: constraints, resources, locks, the operator. */
+bool place_message_is_plain(const struct err *err)
+{
+    static const char *const plain[] = {"23", "53", "55", "57"};
+
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++) {
+        if (strncmp(err->sqlstate, plain[i], 2) == 0)
+            return true;
+    }
+    return false;
+}
+
 void place_hide_values(const struct catalog *c, uint32_t table_id, enum status st, struct err *err)
 {
-    /* Classes whose messages name objects only: constraints, resources, locks, the operator. */
-    static const char *const plain[] = {"23", "53", "55", "57"};
     const struct table *t = st == ST_REJECT ? catalog_table_by_id(c, table_id) : NULL;
-    bool keeps_message = false;
 
     if (t == NULL || !place_has_residency(c, t))
         return;
-    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
-        keeps_message |= strncmp(err->sqlstate, plain[i], 2) == 0;
-    if (!keeps_message) {
+    if (!place_message_is_plain(err)) {
         (void)snprintf(err->msg, sizeof err->msg, "%s table \"%s\" was rejected",
                        strncmp(err->sqlstate, "22", 2) == 0 ? "a row of" : "the change of",
                        t->name);

@@ -59,6 +59,9 @@ void place_hide_values(const struct catalog *c, uint32_t table_id, enum status s
 
 /* Of the table, one of its indexes, or some of its rows. */
 bool place_has_residency(const struct catalog *c, const struct table *t);
+bool place_has_any_residency(const struct catalog *c);
+/* Returns whether the message of an error of this class shows no values of rows. */
+bool place_message_is_plain(const struct err *err);
 /* Whether a catalog object holds a policy with a residency. */
 bool place_sets_residency(const struct object *o);
 /* Whether the region is inside every residency of the database that `c` shows. */

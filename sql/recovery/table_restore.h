@@ -149,6 +149,9 @@ void restore_enter_index_settings(struct restore_run *run, const struct catalog 
 void restore_leave_index_settings(struct restore_run *run, struct index_overrides *io);
 /* Adds a line to the warnings. */
 void restore_warn(struct restore_run *run, const char *fmt, ...) MRD_PRINTF(2, 3);
+/* Returns what a warning may say of an error that rows may have caused. Warnings are stored in the
+ * catalog, outside any residency. */
+const char *restore_reason(struct restore_run *run, const struct err *why);
 /* Warns that some OIDs in the rows of this table of the source could not be translated. */
 void restore_warn_of_oids(struct restore_run *run, const struct table *t);
 /* Finds the staged object that was made from the source's object with this id. It is valid until

@@ -207,7 +207,7 @@ static enum status end_attempt(struct restore_run *run, enum status st, const st
                                const char *outcome, struct err *err)
 {
     if (st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0) { /* not a cancellation */
-        restore_warn(run, "%s %s: %s", d->shown, outcome, err->msg);
+        restore_warn(run, "%s %s: %s", d->shown, outcome, restore_reason(run, err));
         st = restore_sql(run, "ROLLBACK TO dependent", err);
     }
     return st == ST_OK ? restore_sql(run, "RELEASE dependent", err) : st;
@@ -384,7 +384,7 @@ static enum status check_policy(const struct published *p, const struct dependen
 static enum status add_unvalidated(struct restore_run *run, const struct dependent *d,
                                    const char *sql, struct err *err)
 {
-    const char *why = arena_strdup(&run->mem, err->msg);
+    const char *why = restore_reason(run, err);
     enum status st;
 
     TRY(restore_sql(run, "ROLLBACK TO dependent", err));

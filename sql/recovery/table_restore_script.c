@@ -360,7 +360,8 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
         return false;
     g->run->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
     if (!is_retried)
-        restore_warn(g->run, "index %s is not restored: %s", statement->index->name, why->msg);
+        restore_warn(g->run, "index %s is not restored: %s", statement->index->name,
+                     restore_reason(g->run, why));
     return true;
 }
 

@@ -10,6 +10,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/placement.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/index_settings.h"
 #include "sql/func/agg.h"
@@ -349,6 +350,20 @@ void restore_warn(struct restore_run *run, const char *fmt, ...)
     va_end(args);
     if (!has_line(run->warnings, line)) /* many tables, and every retry, can raise the same one */
         run->warnings = restore_add_warning(run->warnings, line, &run->mem);
+}
+
+/* A function may have read any table. Errors of binding name only objects. */
+const char *restore_reason(struct restore_run *run, const struct err *why)
+{
+    const struct catalog *now = run->session->catalog;
+
+    if (place_message_is_plain(why) || strncmp(why->sqlstate, "42", 2) == 0 ||
+        strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0 ||
+        strcmp(why->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0 ||
+        !(place_has_any_residency(run->then) || (now != NULL && place_has_any_residency(now))))
+        return arena_strdup(&run->mem, why->msg);
+    return arena_printf(&run->mem, "it fails with %s (a residency hides the message)",
+                        why->sqlstate);
 }
 
 void restore_warn_of_oids(struct restore_run *run, const struct table *t)

@@ -444,23 +444,15 @@ out:
     return st;
 }
 
-static bool has_any_residency(const struct catalog *c)
-{
-    for (size_t i = 0; i < c->n_tables; i++) {
-        if (place_has_residency(c, c->tables[i]))
-            return true;
-    }
-    return false;
-}
-
 static enum status check_policies(const struct planning *p, struct err *err)
 {
     const struct restore_spec *r = &p->request;
     enum status st = ST_OK;
 
     if (r->drop_placement)
-        return has_any_residency(p->then) || has_any_residency(p->now) ? refuse_transit(err)
-                                                                       : ST_OK;
+        return place_has_any_residency(p->then) || place_has_any_residency(p->now)
+                   ? refuse_transit(err)
+                   : ST_OK;
     for (size_t i = 0; r->kind == RESTORE_TABLES && i < r->n_tables; i++)
         TRY(copied_placement_check(p->s, p->then, catalog_table_by_id(p->then, r->tables[i].source),
                                    err));
