@@ -194,6 +194,15 @@ void err_unpin(const struct err *err)
         t->pins -= t->id == err->whole && t->pins > 0;
 }
 
+size_t err_pinned_bytes(void)
+{
+    size_t bytes = 0;
+
+    for (const struct long_text *t = thread_texts(); t != NULL; t = t->next)
+        bytes += t->pins > 0 ? t->len : 0;
+    return bytes;
+}
+
 void err_forget_texts(void)
 {
     keep_texts(thread_texts(), 0);

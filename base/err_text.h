@@ -8,6 +8,8 @@
 #ifndef MRD_BASE_ERR_TEXT_H
 #define MRD_BASE_ERR_TEXT_H
 
+#include <stddef.h>
+
 #include "base/status.h"
 
 enum { ERR_TEXT_MAX = 1 << 20 }; /* bytes of one text; a longer one ends in "..." */
@@ -36,6 +38,8 @@ const char *err_text(const struct err *err, enum err_part part);
 /* Keeps the texts that the error has now, however many others are raised. Calls nest. */
 void err_pin(const struct err *err);
 void err_unpin(const struct err *err);
+/* Returns the length of all texts that this thread has pinned. */
+size_t err_pinned_bytes(void);
 
 /* Frees this thread's texts that are not pinned. */
 void err_forget_texts(void);

@@ -1,5 +1,6 @@
 /* Executes statement lists, blocks with their exception handlers, and conditionals. */
 #include "base/err_text.h"
+#include "base/memory_pool.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/interpreter.h"
 #include "sql/types/current_value.h"
@@ -58,6 +59,10 @@ static __attribute__((noinline)) enum status run_handler(struct pl_frame *f,
     f->flow = FLOW_NEXT;
     f->statement = block;
     arena_reset(f->scratch);
+    if (err_pinned_bytes() > memory_statement_limit())
+        TRY(err_set(err, ST_REJECT, SQLSTATE_OUT_OF_MEMORY,
+                    "the errors that are being handled exceed the limit of %zu bytes",
+                    memory_statement_limit()));
     TRY(store_text(f, block->slot, caught.sqlstate, err));
     TRY(store_text(f, block->slot + 1, err_text(&caught, ERR_MESSAGE), err));
     TRY(exec_list(f, &handler->body, err));

@@ -80,6 +80,7 @@ struct settings {
     struct saved *saved; /* the last one last */
     size_t n_saved, cap_saved;
     size_t saved_bytes;          /* of the texts in `saved` */
+    size_t overridden_bytes;     /* of the texts that overrides will put back */
     struct memory_charge charge; /* for all texts, as of the last change */
 };
 
@@ -152,7 +153,7 @@ static size_t value_bytes(const struct value *v)
 
 static size_t all_bytes(const struct settings *s)
 {
-    size_t bytes = s->saved_bytes;
+    size_t bytes = s->saved_bytes + s->overridden_bytes;
 
     for (int i = 0; i < count_values(s); i++)
         bytes += value_bytes(&s->values[i]);
@@ -669,6 +670,11 @@ void settings_release(struct settings *s, size_t outer)
     s->last_mark = outer;
 }
 
+static size_t override_bytes(const struct setting_override *o)
+{
+    return length(o->now) + length(o->after_commit) + length(o->after_rollback);
+}
+
 enum status settings_override(struct settings *s, const char *name, const char *value,
                               struct setting_override *out, struct err *err)
 {
@@ -683,6 +689,7 @@ enum status settings_override(struct settings *s, const char *name, const char *
     put(&out->now, v->now);
     put(&out->after_commit, v->after_commit);
     put(&out->after_rollback, v->after_rollback);
+    s->overridden_bytes += override_bytes(out);
     st = settings_set(s, name, value, true, true, err);
     if (st != ST_OK)
         settings_end_override(s, out, false);
@@ -699,6 +706,7 @@ void settings_end_override(struct settings *s, struct setting_override *o, bool 
         put(&v->after_rollback, o->after_rollback);
         refresh(s, o->i);
     }
+    s->overridden_bytes -= override_bytes(o);
     free(o->now);
     free(o->after_commit);
     free(o->after_rollback);
