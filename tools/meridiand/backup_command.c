@@ -11,6 +11,7 @@
 #include "base/standard_streams.h"
 #include "recovery/format/fence.h"
 #include "recovery/format/verify.h"
+#include "sql/recovery/cluster_restore/switch_back.h"
 #include "sql/recovery/schema_script.h"
 #include "tools/meridiand/config_file.h"
 
@@ -45,14 +46,32 @@ static void print_entry(const struct backup_entry *e)
                                     : "never");
 }
 
+static void print_fence(const struct backup_folder *folder, struct arena *mem)
+{
+    char time[BACKUP_TIME_TEXT];
+    struct backup_fence fence;
+    struct switch_back back = {0};
+    struct err no_fence;
+
+    if (backup_fence_read(folder, mem, &fence, &no_fence) != ST_OK || fence.successor[0] == '\0') {
+        if (!switch_back_lacks_backup(folder, mem, &back))
+            return;
+        fence = (struct backup_fence){.restored_to = back.restored_to, .successor = back.successor};
+    }
+    (void)printf("fenced: cluster %s took over as of %s\n", fence.successor,
+                 backup_time_text(fence.restored_to, time));
+    if (back.at != 0)
+        (void)printf("no backup since the switch back at %s: those of cluster %s have the later "
+                     "state\n",
+                     backup_time_text(back.at, time), back.successor_id);
+}
+
 static void print_listing(const struct backup_folder *folder, const struct backup_listing *l,
                           struct arena *mem)
 {
     char from[BACKUP_TIME_TEXT], to[BACKUP_TIME_TEXT];
     const struct backup_listing sound = backup_listing_sound(l, mem);
     struct backup_manifest newest;
-    struct backup_fence fence;
-    struct err no_fence;
 
     (void)printf("cluster %s", l->cluster_id);
     /* The name is a courtesy: listing must work without the key. */
@@ -68,10 +87,7 @@ static void print_listing(const struct backup_folder *folder, const struct backu
                      backup_time_text(sound.intervals[i].to, to));
     if (sound.n_intervals == 0)
         (void)puts("nothing is restorable: there is no sound full backup");
-    if (backup_fence_read(folder, mem, &fence, &no_fence) == ST_OK && fence.successor != NULL &&
-        fence.successor[0] != '\0')
-        (void)printf("fenced: cluster %s took over as of %s\n", fence.successor,
-                     backup_time_text(fence.restored_to, to));
+    print_fence(folder, mem);
 }
 
 static enum status choose_folder(struct request *rq, struct backup_folder *out, struct err *err)

@@ -6,6 +6,7 @@
 #include "recovery/format/database_folder.h"
 #include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
+#include "sql/recovery/cluster_restore/switch_back.h"
 #include "sql/recovery/restore/backup_catalog.h"
 
 struct command {
@@ -129,13 +130,20 @@ static void warn_of_successor(struct command *cmd, const struct backup_folder *s
                               struct err *out_warning)
 {
     struct backup_fence fence;
+    struct switch_back back = {0};
     char time[BACKUP_TIME_TEXT];
 
-    if (!fence_names_other(cmd->r, source, &cmd->mem, &fence))
-        return;
+    if (!fence_names_other(cmd->r, source, &cmd->mem, &fence)) {
+        if (!switch_back_lacks_backup(source, &cmd->mem, &back)) /* R13 */
+            return;
+        fence = (struct backup_fence){.restored_to = back.restored_to, .successor = back.successor};
+    }
     (void)err_set(out_warning, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "cluster \"%s\" took over from the source of this backup as of %s",
                   fence.successor, backup_time_text(fence.restored_to, time));
+    if (back.at != 0)
+        (void)err_detail(out_warning, "The source switched back at %s, and has no later backup.",
+                         backup_time_text(back.at, time));
     (void)err_hint(out_warning, "What it has committed since is only in its own backups.");
 }
 
@@ -355,6 +363,18 @@ out:
     return st;
 }
 
+/* R9, R13 */
+static enum status check_source_current(struct command *cmd, const struct backup_folder *source,
+                                        struct err *err)
+{
+    struct switch_back back;
+    enum status st = restore_check_successor(cmd->r, source, &cmd->mem, &(tstamp){0}, err);
+
+    if (st == ST_OK && switch_back_lacks_backup(source, &cmd->mem, &back))
+        return restore_refuse_outdated(&back, err);
+    return st;
+}
+
 /* The job finds all other errors of the destination quickly by itself. */
 static enum status look_for_outage(struct command *cmd, struct err *err)
 {
@@ -370,8 +390,8 @@ static enum status look_for_outage(struct command *cmd, struct err *err)
                           &why) != ST_OK)
         return ST_OK;
     st = fence_probe(cmd->r, folder, &why);
-    if (st == ST_OK)
-        return restore_check_successor(cmd->r, &folder, &cmd->mem, &(tstamp){0}, err);
+    if (st == ST_OK || st == ST_NOTFOUND)
+        return check_source_current(cmd, &folder, err);
     if (st == ST_RETRY)
         cmd->outage = arena_strdup(&cmd->mem, why.msg);
     if (st != ST_REJECT || strcmp(why.sqlstate, SQLSTATE_QUERY_CANCELED) != 0)

@@ -178,6 +178,10 @@ enum status publish_promotion(struct coordinator *c, const char *warning,
 
 /* restore_jobs.c */
 
+struct switch_back;
+
+/* R13: raises 55000 for a standby whose source has taken no backup since it switched back. */
+enum status restore_refuse_outdated(const struct switch_back *back, struct err *err);
 void restore_register_jobs(struct cluster_restore *r);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "recovery/format/fence.h"
 #include "sql/recovery/cluster_restore/restore_int.h"
+#include "sql/recovery/cluster_restore/switch_back.h"
 #include "txn/admin/shown.h"
 
 enum {
@@ -78,6 +79,19 @@ enum status restore_check_successor(const struct cluster_restore *r,
                     source->cluster_id);
 }
 
+enum status restore_refuse_outdated(const struct switch_back *back, struct err *err)
+{
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "cluster \"%s\" has taken over from the source of this standby, which has no "
+                  "backup since it switched back",
+                  back->successor);
+    (void)err_detail(err, "The file \"%s/fence\" says so.", back->successor_id);
+    return err_hint(err,
+                    "Take a backup of the source. If it is lost, restore a new cluster WITH "
+                    "(cluster = '%s').",
+                    back->successor_id);
+}
+
 /* Comparing all rows is expensive, so each full backup gets one try. */
 static bool may_pass_damage(struct coordinator *c, const struct backup_listing *listing)
 {
@@ -113,6 +127,7 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
     struct backup_folder folder;
     struct backup_listing listing;
     struct backup_chain changes;
+    struct switch_back back;
     enum status st;
 
     TRY(source_folder(c, &folder, err));
@@ -137,7 +152,20 @@ static enum status find_newest(struct coordinator *c, enum round_method *out_met
     }
     if (newest <= *out_to)
         out_gap->st = backup_check_no_gap(&listing, *out_to, out_gap);
-    if (restore_check_successor(c->r, &folder, &c->mem, &end, out_gap) != ST_OK && *out_to > end)
+    if (restore_check_successor(c->r, &folder, &c->mem, &end, out_gap) == ST_OK &&
+        newest > applied && switch_back_find(&folder, applied, &c->mem, &back)) {
+        /* R13: the incremental backups that continue this state lead into the abandoned branch. */
+        if (newest < back.at) {
+            end = back.restored_to;
+            (void)restore_refuse_outdated(&back, out_gap); /* the caller reports it */
+        } else if (c->damaged_by != 0) {
+            end = back.restored_to;
+        } else {
+            *out_method = ROUND_COMPARE;
+            *out_to = newest;
+        }
+    }
+    if (*out_to > end)
         *out_to = end; /* R9 */
 out:
     return st;

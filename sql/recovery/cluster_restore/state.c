@@ -135,8 +135,8 @@ enum status restore_state_put(struct txn *t, const struct restore_state *state, 
     return put_row(t, &key, &value, err);
 }
 
-static enum status decode_state(struct bytes value, struct arena *mem, struct restore_state *out,
-                                struct err *err)
+enum status restore_state_decode(struct bytes value, struct arena *mem, struct restore_state *out,
+                                 struct err *err)
 {
     struct rd r = rd_of(value);
     uint8_t format = rd_u8(&r);
@@ -177,7 +177,7 @@ enum status restore_state_get(struct txn *t, enum txn_lock lock, struct arena *m
     restore_row_prefix(&key, RESTORE_ROW_STATE);
     st = txn_get(t, buf_bytes(&key), lock, mem, &value, NULL, err);
     buf_fini(&key);
-    return st == ST_OK ? decode_state(value, mem, out, err) : st;
+    return st == ST_OK ? restore_state_decode(value, mem, out, err) : st;
 }
 
 /* Parts */

@@ -69,6 +69,9 @@ struct restore_state {
 /* Reads the state into mem. ST_NOTFOUND: no restore was ever started in this cluster. */
 enum status restore_state_get(struct txn *t, enum txn_lock lock, struct arena *mem,
                               struct restore_state *out, struct err *err) MRD_CHECKED;
+/* The same from the value of the state's row, as a backup has it. */
+enum status restore_state_decode(struct bytes value, struct arena *mem, struct restore_state *out,
+                                 struct err *err) MRD_CHECKED;
 enum status restore_state_put(struct txn *t, const struct restore_state *state,
                               struct err *err) MRD_CHECKED;
 
