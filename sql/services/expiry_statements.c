@@ -176,6 +176,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
                                        {"lock_timeout", timeouts.lock},
                                        {"client_encoding", "SQL_ASCII"},
                                        {"DateStyle", "ISO"},
+                                       {"array_nulls", "on"},
                                        {"extra_float_digits", "1"}};
     enum status st;
 
