@@ -1,5 +1,7 @@
 /* The copy of a session that serves as its proxy: what travels to it, and what comes back. */
 #include "base/check.h"
+#include "base/clock.h"
+#include "base/fault.h"
 #include "base/mutant.h"
 #include "base/text.h"
 #include "sql/bind/portable.h"
@@ -248,6 +250,18 @@ static bool has_changed_settings(struct session *s)
     return is_changed;
 }
 
+/* For tests: lets a schema change fall between a statement's end and its commit. */
+static void await_schema_change(struct session *s)
+{
+    const struct txn_patience how = session_patience(s);
+    struct txn_schema_lease lease;
+
+    while (!delegation_is_cancelled(s) &&
+           txn_schema_lease(s->db->opts.space, &how, NULL, &lease, NULL) == ST_OK &&
+           lease.from == s->lease.from)
+        mono_sleep_until(mono_now() + NS_PER_MS);
+}
+
 bool delegation_may_answer(struct session *s, struct delegated_commit *out)
 {
     struct delegation *d = s->delegation;
@@ -255,6 +269,8 @@ bool delegation_may_answer(struct session *s, struct delegated_commit *out)
     ASSERT(s->state == SESSION_IDLE);
     if (d->phase != PHASE_SERVING || s->who.by == NULL || !delegation_accepts_catalog(s, s->who.by))
         return false;
+    if (session_leaves(s) && FAULT(s->db->opts.faults, "proxy.await_schema_change"))
+        await_schema_change(s);
     d->is_unsuited = n_unportable != d->n_unportable || has_changed_settings(s);
     *out = d->commit;
     d->n_answered++;

@@ -4,6 +4,7 @@ The gateway leads nothing. A case prints nothing, or fails.
 """
 import contextlib
 import os
+import select
 import signal
 import socket
 import struct
@@ -221,41 +222,44 @@ def case_catalog():
     check(counts(), [n + 1 for n in before])
 
 
-def run_across(lock, text, change):
-    """Returns the outcome of a statement that waits for the lock while `change` is called."""
-    c, holder = Client(), Client("off", LEADER)
-    holder.run(f"BEGIN; {lock}")
-    c.socket.sendall(query(text))
-    wait("the lock wait", lambda: admin.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
-    change()
-    holder.run("ROLLBACK")
-    return outline(c.replies())
-
-
-# The first waits as it runs. The second reads nothing, and so waits in its commit.
-WAITING_INSERTS = [
-    ("SELECT FROM t WHERE k = 1 FOR UPDATE", "INSERT INTO child (k) VALUES (1) RETURNING id"),
-    ("SELECT FROM e FOR SHARE", "INSERT INTO e (v) VALUES ('x') RETURNING id")]
-
-
 def case_other_database():
     admin.run("CREATE DATABASE elsewhere")
     other = Client("off", LEADER, database="elsewhere")
-    changes = ["CREATE TABLE x (k int)", "DROP TABLE x", "CREATE TYPE y AS ENUM ('a')",
-               "DROP TYPE y", "CREATE DATABASE third", "DROP DATABASE third", "CREATE ROLE new"]
-    for lock, text in WAITING_INSERTS:
-        admin.run("DROP ROLE IF EXISTS new")
-        for change in changes:
-            reset("CREATE TABLE child (id serial PRIMARY KEY, k int REFERENCES t)")
-            check(ran("there", lambda: run_across(lock, text, lambda: other.run(change)),
-                      (text, change)), ["1"])
+
+    def insert_across(change):
+        c, holder = Client(), Client("off", LEADER)
+        holder.run("BEGIN; SELECT FROM t WHERE k = 1 FOR UPDATE")
+        c.socket.sendall(query("INSERT INTO child (k) VALUES (1) RETURNING id"))
+        wait("the lock wait", lambda: admin.run("SELECT 1 FROM pg_locks WHERE NOT granted"))
+        other.run(change)
+        holder.run("ROLLBACK")
+        return outline(c.replies())
+
+    for change in ["CREATE TABLE x (k int)", "DROP TABLE x", "CREATE TYPE y AS ENUM ('a')",
+                   "DROP TYPE y", "CREATE DATABASE third", "DROP DATABASE third",
+                   "CREATE ROLE new"]:
+        reset("CREATE TABLE child (id serial PRIMARY KEY, k int REFERENCES t)")
+        check(ran("there", lambda: insert_across(change), change), ["1"])
 
 
 def case_catalog_at_commit():
-    reset()
-    ran("returned", lambda: run_across(*WAITING_INSERTS[1], lambda: admin.run(
-        "CREATE DOMAIN later AS int")))
-    check(admin.run("SELECT v FROM e"), ["x"])
+    """The proxy holds each commit back until the schema has changed."""
+    def insert_across(changer):
+        c = Client()
+        c.socket.sendall(query("INSERT INTO e (v) VALUES ('x') RETURNING id"))
+        wait("nextval", lambda: admin.run("SELECT 1 FROM e_id_seq WHERE is_called"))
+        for n in range(10):  # the first change may come before the proxy waits for one
+            changer.run(f"CREATE TABLE later_{n} (k int)")
+            if select.select([c.socket], [], [], 5)[0]:
+                break
+        return outline(c.replies())
+
+    admin.run("CREATE DATABASE elsewhere")
+    for database, place, ids in [("elsewhere", "there", ["1"]), ("meridian", "returned", ["2"])]:
+        reset()
+        changer = Client("off", LEADER, database=database)
+        check(ran(place, lambda: insert_across(changer), database), ids)
+        check(admin.run("SELECT id FROM e"), ids)
 
 
 def case_functions():
