@@ -23,9 +23,9 @@ bool qualifier_is_own(const char *name)
 {
     const char *own = own_database();
 
-    /* Since release 0.1.0 the first database's two names mean the session's own database. */
-    return own[0] == '\0' || strcmp(name, own) == 0 || strcmp(name, "meridian") == 0 ||
-           strcmp(name, "postgres") == 0;
+    /* The first database has two names. */
+    return own[0] == '\0' || strcmp(name, own) == 0 ||
+           (strcmp(own, "meridian") == 0 && strcmp(name, "postgres") == 0);
 }
 
 void check_database(struct parser *p, struct ident_list parts)
