@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/text.h"
+#include "base/version.h"
 
 static const char magic[] = "meridian recovery report 1\n";
 enum { MAGIC_BYTES = sizeof magic - 1, CHECKSUM_BYTES = 8 };
@@ -28,14 +29,12 @@ static void put_table(struct buf *out, const struct recover_table *t)
     buf_put_u64(out, (uint64_t)t->until);
 }
 
-/* This last part is left out where it would say nothing. Earlier programs never write it. */
+/* Release 0.2.0 refuses a report with this last part, and never writes it. */
 static void put_partitions(struct buf *out, const struct recover_report *r)
 {
-    bool has_any = false;
-
-    for (size_t i = 0; i < r->tables.n; i++)
-        has_any |= r->tables.items[i].is_partitioned;
-    for (size_t i = 0; has_any && i < r->tables.n; i++) {
+    if (r->cluster_version < feature_version(FEATURE_SELECTIVE_RECOVERY))
+        return;
+    for (size_t i = 0; i < r->tables.n; i++) {
         buf_put_u32(out, r->tables.items[i].partition_of);
         buf_put_u8(out, r->tables.items[i].is_partitioned);
     }

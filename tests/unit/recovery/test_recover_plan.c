@@ -346,6 +346,19 @@ static void needless_and_hopeless_recoveries_are_refused(void **state)
     assert_refused("they are witnesses");
 }
 
+static void a_report_names_no_partitions_before_version_3(void **state)
+{
+    struct buf file = {0};
+
+    (void)state;
+    add_partitions();
+    reports[0].cluster_version = 2;
+    recover_report_encode(&file, &reports[0]);
+    assert_int_equal(recover_report_decode(&reports[1], buf_bytes(&file), NULL), ST_OK);
+    assert_int_equal(reports[1].tables.items[1].partition_of, 0);
+    buf_fini(&file);
+}
+
 static void a_report_file_is_read_back_whole_or_refused(void **state)
 {
     struct buf file = {0}, again = {0};
@@ -355,6 +368,7 @@ static void a_report_file_is_read_back_whole_or_refused(void **state)
     *ARRAY_PUSH(&reports[0].dead) = (struct backup_dead_span){span_of("x", "y"), 850};
     *ARRAY_PUSH(&reports[0].residencies) = (struct recover_residency){span_of("a", ""), "a", "eu"};
     add_partitions();
+    reports[0].cluster_version = 3;
     recover_report_encode(&file, &reports[0]);
     assert_int_equal(recover_report_decode(&reports[1], buf_bytes(&file), &err), ST_OK);
     assert_int_equal(reports[1].tables.items[1].partition_of, 'a');
@@ -390,6 +404,7 @@ int main(void)
         TEST(a_partitioned_table_needs_no_survivor),
         TEST(a_backup_is_continued_while_the_history_reaches_it),
         TEST(needless_and_hopeless_recoveries_are_refused),
+        TEST(a_report_names_no_partitions_before_version_3),
         TEST(a_report_file_is_read_back_whole_or_refused),
     };
 
