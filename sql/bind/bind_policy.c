@@ -122,6 +122,19 @@ static enum status check_casts(const struct securing *s, const struct object *po
     return ST_OK;
 }
 
+static enum status check_names(const struct securing *s, const struct view_def *stored)
+{
+    const struct bind_rights *whose = s->use->whose;
+
+    if (!reads_earlier_catalog(whose) ||
+        sql_shows_same_names(whose->bound, whose->catalog, stored->sql))
+        return ST_OK;
+    return err_set(s->err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "a policy of table \"%s\" uses the names of objects, and one has been renamed "
+                   "since that time",
+                   s->use->table->name);
+}
+
 /* Stored SQL names objects by their ids, so the binder's own message would mean nothing. */
 static enum status explain_missing(const struct securing *s, enum status st)
 {
@@ -129,8 +142,7 @@ static enum status explain_missing(const struct securing *s, enum status st)
                                          SQLSTATE_UNDEFINED_OBJECT, SQLSTATE_INVALID_SCHEMA_NAME,
                                          SQLSTATE_INVALID_COLUMN_REFERENCE};
 
-    if (st != ST_REJECT || s->err == NULL ||
-        s->b->opts->catalog->version >= s->use->whose->catalog->version)
+    if (st != ST_REJECT || s->err == NULL || !reads_earlier_catalog(s->use->whose))
         return st;
     for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
         if (strcmp(s->err->sqlstate, states[i]) == 0)
@@ -154,6 +166,7 @@ static enum status bind_stored(const struct securing *s, const struct view_def *
     enum status st;
 
     TRY(check_collations(s, stored));
+    TRY(check_names(s, stored));
     TRY(kept_query_parse(stored, b->mem, &select, s->err));
     if (select->from.n != 1 || select->from.items[0]->kind != FROM_TABLE || select->where == NULL)
         return err_set(s->err, ST_REJECT, SQLSTATE_DATA_CORRUPTED, "a policy is damaged");

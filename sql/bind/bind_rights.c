@@ -9,6 +9,7 @@
 #include "sql/bind/load_usage.h"
 #include "sql/bind/past_reach.h"
 #include "sql/bind/routine.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
@@ -212,7 +213,9 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
     const struct object *then = a->object;
 
     if (then->table == NULL)
-        return then->view != NULL && view_showed_more(then->view, now->view);
+        return then->view != NULL &&
+               (view_showed_more(then->view, now->view) ||
+                !sql_shows_same_names(a->whose->bound, a->whose->catalog, then->view->sql));
     for (size_t i = 0; i < n_uses(a); i++) {
         struct column_use use = use_of(a, i);
 

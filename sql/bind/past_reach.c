@@ -34,14 +34,15 @@ static bool is_in_word(char c)
     return isalnum((unsigned char)c) || c == '_' || (c & 0x80) != 0;
 }
 
-/* Returns the hash of the next word in lower case, or 0 at the end of the text. */
+/* Returns the hash of the next word in lower case, or 0 at the end of the text. Leading underscores
+ * are left out, so that the name of an array type spells that of its element. */
 static catalog_row next_word(const char **io_text)
 {
     char word[CATALOG_NAME_MAX + 1];
     const char *p = *io_text;
     size_t n = 0;
 
-    while (*p != '\0' && !is_in_word(*p))
+    while (*p != '\0' && (*p == '_' || !is_in_word(*p)))
         p++;
     for (; is_in_word(*p); p++) {
         if (n < CATALOG_NAME_MAX)
@@ -73,7 +74,7 @@ static bool is_spelled(const struct search *s, const char *name)
 static bool is_searched(const struct object *o)
 {
     return (o->function != NULL || o->view != NULL || o->table != NULL || o->domain != NULL ||
-            o->composite != NULL || o->labels != NULL) &&
+            o->composite != NULL || o->labels != NULL || o->collation != NULL) &&
            !catalog_is_temp(o->id);
 }
 
@@ -143,8 +144,8 @@ static bool columns_read_alike(const struct search *s, const struct table *then,
     for (const struct column *was = then->columns; was < then->columns + then->n_columns; was++) {
         const struct column *is = was->hidden ? NULL : table_find_column(now, was->id);
 
-        if (is != NULL &&
-            (strcmp(was->name, is->name) != 0 || !values_read_alike(s->then, s->now, was->type, 0)))
+        if (is != NULL && (strcmp(was->name, is->name) != 0 || was->collation != is->collation ||
+                           !values_read_alike(s->then, s->now, was->type, 0)))
             return false;
     }
     return true;
@@ -184,6 +185,11 @@ static void read_body(struct search *s, const struct object *o)
         add_words(s, f->settings[i].value);
 }
 
+static const char *sql_of(const struct object *o)
+{
+    return o->function != NULL ? o->function->body.sql : o->view != NULL ? o->view->sql : NULL;
+}
+
 static void visit(struct search *s, const struct object *o)
 {
     const struct object *now = catalog_object_by_id(s->now, o->id);
@@ -199,6 +205,10 @@ static void visit(struct search *s, const struct object *o)
     s->found.code |= now == NULL || !same_code(o, now);
     if (o->labels != NULL || o->composite != NULL)
         s->found.code |= !values_read_alike(s->then, s->now, object_type(o), 0);
+    if (o->domain != NULL)
+        s->found.code |= !values_read_alike(s->then, s->now, o->domain->base, o->id);
+    if (sql_of(o) != NULL)
+        s->found.code |= !sql_shows_same_names(s->then, s->now, sql_of(o));
     if (o->function != NULL && o->function->aggregate == NULL && o->function->form == BODY_STRING)
         read_body(s, o);
     refs = refs_of(s->then, o);

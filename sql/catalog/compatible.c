@@ -6,6 +6,7 @@
 #include "sql/catalog/extension.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/trigger.h"
+#include "sql/parse/find_word.h"
 #include "sql/types/type_enum.h"
 #include "sql/types/type_name.h"
 
@@ -169,7 +170,7 @@ bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_
 struct type_comparison {
     const struct catalog *was, *is;
     struct uses seen;
-    bool by_text; /* labels must have kept their names */
+    bool by_text; /* labels and objects must have kept their names */
 };
 
 static bool keeps_label_names(const struct enum_def *was, const struct enum_def *is)
@@ -178,6 +179,48 @@ static bool keeps_label_names(const struct enum_def *was, const struct enum_def 
         if (was->labels[k].id == is->labels[i].id &&
             strcmp(was->labels[k++].name, is->labels[i].name) != 0)
             return false;
+    }
+    return true;
+}
+
+static bool shows_name(enum sql_type type)
+{
+    return type >= TYPE_REGCLASS && type <= TYPE_REGROLE;
+}
+
+static bool keeps_index_names(const struct table *was, const struct table *is)
+{
+    for (size_t i = 0; i < was->n_indexes; i++) {
+        const struct index *now = table_index_by_id(is, was->indexes[i].id);
+
+        if (now != NULL && !same_text(was->indexes[i].name, now->name))
+            return false;
+    }
+    return true;
+}
+
+static bool keeps_object_names(const struct catalog *was, const struct catalog *is)
+{
+    for (const struct object *o = was->objects; o < was->objects + was->n_objects; o++) {
+        const struct object *now = catalog_is_temp(o->id) ? NULL : catalog_object_by_id(is, o->id);
+
+        if (now == NULL || o->kind == OBJECT_DATABASE)
+            continue;
+        if (o->schema != now->schema || !same_text(o->name, now->name) ||
+            (o->table != NULL && !keeps_index_names(o->table, now->table)))
+            return false;
+    }
+    return true;
+}
+
+bool sql_shows_same_names(const struct catalog *was, const struct catalog *is, const char *sql)
+{
+    static const char *const words[] = {"regclass",     "regtype", "regproc",
+                                        "regnamespace", "regrole", "pg_typeof"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (sql_text_may_name(sql, words[i]))
+            return keeps_object_names(was, is);
     }
     return true;
 }
@@ -214,6 +257,9 @@ static bool type_is_compatible(struct type_comparison *c, enum sql_type type, ui
         id != 0 && !catalog_is_temp(id) ? catalog_object_by_id(was, id) : NULL;
     const struct object *now = old != NULL ? catalog_object_by_id(is, id) : NULL;
 
+    if (c->by_text && shows_name(type_is_array(type) ? type_item_of(type) : type) &&
+        !keeps_object_names(was, is))
+        return false;
     if (old == NULL)
         return extension_installed(was, e) == NULL || extension_installed(is, e) != NULL;
     if (now == NULL)

@@ -25,9 +25,12 @@ bool table_may_hold_type(const struct catalog *c, const struct table *t, uint32_
 /* Tells whether a column's values from `was` are valid in `is`, and mean the same. */
 bool values_are_compatible(const struct catalog *was, const struct catalog *is, enum sql_type type,
                            uint32_t domain);
-/* Tells whether they also have the same text: no label has been renamed. */
+/* Tells whether they also have the same text: no label has been renamed, and no object that a
+ * regclass or the like could name. */
 bool values_read_alike(const struct catalog *was, const struct catalog *is, enum sql_type type,
                        uint32_t domain);
+/* Tells the same of the regclass values and the like that the SQL text may compute. */
+bool sql_shows_same_names(const struct catalog *was, const struct catalog *is, const char *sql);
 /* Tells whether `was` is a partition with rows that has been dropped (`is` NULL), or is not
  * compatible: it was detached or truncated, say. */
 bool partition_has_left(const struct table *was, const struct table *is);
