@@ -5,7 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/array.h"
 #include "base/check.h"
 #include "base/memory_pool.h"
 #include "base/text.h"
@@ -13,76 +12,20 @@
 #include "sql/func/func.h"
 #include "sql/settings/setting_kinds.h"
 #include "sql/settings/setting_text.h"
+#include "sql/settings/settings_int.h"
 #include "sql/settings/unheeded.h"
 #include "sql/types/charset.h"
 #include "sql/types/ts_config.h"
 #include "sql/types/zone.h"
 
-enum { CUSTOM_MAX = 64, PATH_MAX_SCHEMAS = 64 };
-
-static const struct setting_def defs[] = {
-#include "sql/settings/inert.h"
+static const setting_defs defs = {
 #include "sql/settings/settings.def"
 };
 enum {
     BUDGET_PARTS = 4,       /* all settings together may take one of so many parts of a budget */
     CUSTOM_NAME_USUAL = 256 /* bytes */
 };
-enum { APPLICATION_NAME = 0, N_DEFS = sizeof defs / sizeof defs[0] };
-
-struct value {
-    char *now;
-    char *at_start;       /* from the start-up packet: what RESET goes back to; NULL: the default */
-    char *after_commit;   /* SET LOCAL: what comes back at the end; NULL none */
-    char *after_rollback; /* what was before the transaction; NULL unchanged in it */
-    bool changed;         /* to be reported */
-};
-
-/* What a setting was before it was set, since a mark. */
-struct saved {
-    int i;
-    struct value was; /* its three texts of the transaction */
-};
-
-enum { PLAN_VERSIONS_KEPT = 8 };
-
-struct settings {
-    struct value values[N_DEFS + CUSTOM_MAX]; /* those of defs, then those of custom_names */
-    char *user;
-    char *custom_names[CUSTOM_MAX]; /* "a.b": any value */
-    size_t n_custom;
-    struct zone zone;
-    struct text_style style;
-    struct search_settings search;
-    struct charset charset;
-    struct search_path path;
-    char *path_names[PATH_MAX_SCHEMAS];
-    int64_t timeout_ns, lock_timeout_ns, transaction_age;
-    bool replica;
-    int64_t idle_ms, idle_in_txn_ms, temp_file_limit_kb;
-    struct log_settings log;
-    enum delegation_mode delegation;
-    bool read_only;           /* default_transaction_read_only */
-    enum isolation isolation; /* default_transaction_isolation */
-    uint64_t version;
-    uint64_t plan_version, n_plan_versions;
-    /* The values behind the newest plan versions: those of v are at v % PLAN_VERSIONS_KEPT. */
-    struct plan_values {
-        struct buf values;
-        uint64_t version;
-    } plan_values[PLAN_VERSIONS_KEPT];
-    char *acting_role; /* see settings_act_as() */
-    uint64_t role_version;
-    bool any_changed; /* a reported one waits */
-    bool any_in_txn;  /* one has an `after_` value */
-    bool marked;      /* the transaction has marks: what is set is saved */
-    size_t last_mark;
-    struct saved *saved; /* the last one last */
-    size_t n_saved, cap_saved;
-    size_t saved_bytes;          /* of the texts in `saved` */
-    size_t overridden_bytes;     /* of the texts that overrides will put back */
-    struct memory_charge charge; /* for all texts, as of the last change */
-};
+enum { APPLICATION_NAME = 0 };
 
 /* Some settings are looked up for every statement, and the first letter rules out most names. */
 static bool is_same_name(const char *a, const char *b)
@@ -99,18 +42,13 @@ static int find(const char *name)
     return -1;
 }
 
-static int count_values(const struct settings *s)
-{
-    return N_DEFS + (int)s->n_custom;
-}
-
 static const char *name_of(const struct settings *s, int i)
 {
     return i < N_DEFS ? defs[i].name : s->custom_names[i - N_DEFS];
 }
 
 /* Like find(), and among the custom settings too. */
-static int find_any(const struct settings *s, const char *name)
+int settings_find(const struct settings *s, const char *name)
 {
     int found = find(name);
 
@@ -141,17 +79,7 @@ static const char *default_of(const struct settings *s, int i)
     return strcmp(defs[i].name, "session_authorization") == 0 ? s->user : defs[i].value;
 }
 
-static size_t length(const char *text)
-{
-    return text == NULL ? 0 : strlen(text);
-}
-
-static size_t value_bytes(const struct value *v)
-{
-    return sizeof *v + length(v->now) + length(v->after_commit) + length(v->after_rollback);
-}
-
-static size_t all_bytes(const struct settings *s)
+size_t settings_bytes(const struct settings *s)
 {
     size_t bytes = s->saved_bytes + s->overridden_bytes;
 
@@ -165,7 +93,7 @@ static size_t all_bytes(const struct settings *s)
 /* 53200 unless the session's settings have room for this one more. RESET always has. */
 static enum status admit(struct settings *s, const char *name, const char *value, struct err *err)
 {
-    size_t held = all_bytes(s), more = length(name) + length(value);
+    size_t held = settings_bytes(s), more = length(name) + length(value);
     size_t limit = memory_statement_limit() / BUDGET_PARTS;
 
     if (length(value) > 0 || strlen(name) > CUSTOM_NAME_USUAL) {
@@ -177,14 +105,6 @@ static enum status admit(struct settings *s, const char *name, const char *value
     }
     memory_charge_set(&s->charge, held + more);
     return ST_OK;
-}
-
-static void put(char **at, const char *value)
-{
-    char *copy = value == NULL ? NULL : xstrdup(value);
-
-    free(*at);
-    *at = copy;
 }
 
 /* The schemas that a path names; $user is the current role's own. */
@@ -268,44 +188,11 @@ struct settings *settings_new(const char *user, const char *application_name)
     return s;
 }
 
-/* Since the last mark once is enough. */
-static void save(struct settings *s, int i)
-{
-    const struct value *v = &s->values[i];
-    struct saved *to;
-
-    for (size_t k = s->last_mark; k < s->n_saved; k++) {
-        if (s->saved[k].i == i)
-            return;
-    }
-    s->saved = array_reserve(s->saved, &s->cap_saved, s->n_saved + 1, sizeof *s->saved);
-    to = &s->saved[s->n_saved++];
-    *to = (struct saved){.i = i};
-    put(&to->was.now, v->now);
-    put(&to->was.after_commit, v->after_commit);
-    put(&to->was.after_rollback, v->after_rollback);
-    s->saved_bytes += value_bytes(&to->was);
-}
-
-static void forget_saved(struct settings *s)
-{
-    while (s->n_saved > 0) {
-        struct value *was = &s->saved[--s->n_saved].was;
-
-        free(was->now);
-        free(was->after_commit);
-        free(was->after_rollback);
-    }
-    s->saved_bytes = 0;
-    s->marked = false;
-    s->last_mark = 0;
-}
-
 void settings_free(struct settings *s)
 {
     if (s == NULL)
         return;
-    forget_saved(s);
+    settings_forget_saved(s);
     free(s->saved);
     memory_charge_set(&s->charge, 0);
     set_path(s, "");
@@ -327,7 +214,7 @@ void settings_free(struct settings *s)
 
 const char *settings_get(struct settings *s, const char *name, const char **out_spelling)
 {
-    int i = find_any(s, name);
+    int i = settings_find(s, name);
     const struct inert_setting *inert = i < 0 ? inert_named(name) : NULL;
 
     if (i < 0 && inert == NULL)
@@ -399,7 +286,7 @@ const struct log_settings *settings_log(const struct settings *s)
 }
 
 /* What the hot path reads is kept ready. */
-static void refresh(struct settings *s, int i)
+void settings_refresh(struct settings *s, int i)
 {
     s->version++;
     if (i >= N_DEFS)
@@ -476,7 +363,7 @@ static void change(struct settings *s, int i, const char *value, bool local, boo
     struct value *v = &s->values[i];
 
     if (in_txn && s->marked)
-        save(s, i);
+        settings_save(s, i);
     s->any_in_txn |= in_txn;
     if (in_txn && v->after_rollback == NULL)
         put(&v->after_rollback, v->now);
@@ -485,13 +372,13 @@ static void change(struct settings *s, int i, const char *value, bool local, boo
     else if (!local)
         put(&v->after_commit, NULL);
     put(&v->now, value);
-    refresh(s, i);
+    settings_refresh(s, i);
 }
 
 static enum status set_custom(struct settings *s, const char *name, const char *value, bool local,
                               bool in_txn, struct err *err)
 {
-    int i = find_any(s, name);
+    int i = settings_find(s, name);
 
     if (i < 0 && s->n_custom == CUSTOM_MAX)
         return err_set(err, ST_REJECT, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
@@ -548,7 +435,7 @@ enum status settings_set(struct settings *s, const char *name, const char *value
 enum status settings_start(struct settings *s, const char *name, const char *value, struct err *err)
 {
     enum status st = settings_set(s, name, value, false, false, err);
-    int i = find_any(s, name);
+    int i = settings_find(s, name);
 
     if (st == ST_OK && i >= 0)
         put(&s->values[i].at_start, s->values[i].now);
@@ -576,7 +463,7 @@ static void tell_fact(struct settings *s, const char *name, bool on)
     if (strcmp(s->values[i].now, value) == 0)
         return;
     put(&s->values[i].now, value);
-    refresh(s, i);
+    settings_refresh(s, i);
 }
 
 void settings_tell_superuser(struct settings *s, bool superuser)
@@ -618,100 +505,6 @@ void settings_tell_hot_standby(struct settings *s, bool read_only)
     tell_fact(s, "in_hot_standby", read_only);
 }
 
-size_t settings_mark(struct settings *s)
-{
-    s->marked = true;
-    s->last_mark = s->n_saved;
-    return s->last_mark;
-}
-
-void settings_go_back(struct settings *s, size_t mark)
-{
-    while (s->n_saved > mark) {
-        struct saved *from = &s->saved[--s->n_saved];
-        struct value *v = &s->values[from->i];
-        bool same = strcmp(v->now, from->was.now) == 0;
-
-        s->version++;
-        s->saved_bytes -= value_bytes(&from->was);
-        free(v->now);
-        free(v->after_commit);
-        free(v->after_rollback);
-        v->now = from->was.now;
-        v->after_commit = from->was.after_commit;
-        v->after_rollback = from->was.after_rollback;
-        if (!same)
-            refresh(s, from->i);
-    }
-    s->last_mark = mark;
-}
-
-void settings_release(struct settings *s, size_t outer)
-{
-    size_t n = outer;
-
-    /* Only the oldest saved value of each setting since `outer` can still be restored. */
-    for (size_t k = outer; k < s->n_saved; k++) {
-        struct saved *entry = &s->saved[k];
-        bool is_first = true;
-
-        for (size_t before = outer; before < n; before++)
-            is_first &= s->saved[before].i != entry->i;
-        if (is_first) {
-            s->saved[n++] = *entry;
-            continue;
-        }
-        s->saved_bytes -= value_bytes(&entry->was);
-        free(entry->was.now);
-        free(entry->was.after_commit);
-        free(entry->was.after_rollback);
-    }
-    s->n_saved = n;
-    s->last_mark = outer;
-}
-
-static size_t override_bytes(const struct setting_override *o)
-{
-    return length(o->now) + length(o->after_commit) + length(o->after_rollback);
-}
-
-enum status settings_override(struct settings *s, const char *name, const char *value,
-                              struct setting_override *out, struct err *err)
-{
-    struct value *v;
-    /* Outside a transaction a local value is only checked, and a custom setting is created. */
-    enum status st = settings_set(s, name, value, true, false, err);
-
-    if (st != ST_OK)
-        return st;
-    *out = (struct setting_override){.i = find_any(s, name)};
-    v = &s->values[out->i];
-    put(&out->now, v->now);
-    put(&out->after_commit, v->after_commit);
-    put(&out->after_rollback, v->after_rollback);
-    s->overridden_bytes += override_bytes(out);
-    st = settings_set(s, name, value, true, true, err);
-    if (st != ST_OK)
-        settings_end_override(s, out, false);
-    return st;
-}
-
-void settings_end_override(struct settings *s, struct setting_override *o, bool keep_set)
-{
-    struct value *v = &s->values[o->i];
-
-    if (!keep_set || v->after_commit != NULL) {
-        put(&v->now, o->now);
-        put(&v->after_commit, o->after_commit);
-        put(&v->after_rollback, o->after_rollback);
-        refresh(s, o->i);
-    }
-    s->overridden_bytes -= override_bytes(o);
-    free(o->now);
-    free(o->after_commit);
-    free(o->after_rollback);
-}
-
 void settings_act_as(struct settings *s, const char *role)
 {
     if (role == NULL ? s->acting_role == NULL
@@ -720,28 +513,6 @@ void settings_act_as(struct settings *s, const char *role)
     put(&s->acting_role, role);
     set_path(s, s->values[find("search_path")].now);
     update_plan_version(s);
-}
-
-void settings_end_txn(struct settings *s, bool committed)
-{
-    for (int i = 0; s->any_in_txn && i < count_values(s); i++) {
-        struct value *v = &s->values[i];
-        const char *back = committed ? v->after_commit : v->after_rollback;
-
-        if (back != NULL) {
-            put(&v->now, back);
-            refresh(s, i);
-        }
-        if (v->after_commit != NULL)
-            put(&v->after_commit, NULL);
-        if (v->after_rollback != NULL)
-            put(&v->after_rollback, NULL);
-    }
-    s->any_in_txn = false;
-    if (s->marked)
-        forget_saved(s);
-    if (s->charge.bytes > MEMORY_POOL_EXEMPT)
-        memory_charge_set(&s->charge, all_bytes(s));
 }
 
 bool settings_unsettled(const struct settings *s)
@@ -832,7 +603,7 @@ bool settings_import(struct settings *s, struct bytes exported, struct arena *me
         else if (i >= 0 || set_custom(s, name, value, false, false, NULL) != ST_OK)
             return false;
     }
-    memory_charge_set(&s->charge, all_bytes(s));
+    memory_charge_set(&s->charge, settings_bytes(s));
     return !in.bad;
 }
 
