@@ -16,6 +16,7 @@ void restriction_begin(struct session *s, struct restriction *r, uint32_t owner)
                               .rng = *s->rng,
                               .no_writes = s->no_writes,
                               .n_made_portals = s->n_made_portals,
+                              .n_custom_settings = settings_count_custom(s->settings),
                               .n_deferred_triggers = deferred_triggers_mark(&s->deferred).n_events};
     rng_seed(s->rng, seed);
     currvals_mark(session_currvals(s), &r->currvals);
@@ -31,6 +32,7 @@ enum status restriction_end(struct session *s, enum status st, struct err *err)
     while (r->settings.n > 0)
         settings_end_override(s->settings, &r->settings.items[--r->settings.n], false);
     ARRAY_FINI(&r->settings);
+    settings_keep_custom(s->settings, r->n_custom_settings);
     session_unlock_restricted(s);
     ARRAY_FINI(&r->locks);
     currvals_go_back(session_currvals(s), &r->currvals);

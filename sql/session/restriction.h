@@ -18,6 +18,7 @@ struct restriction {
     struct routine_frame as_owner;
     uint64_t n_made_portals;
     size_t n_deferred_triggers;
+    size_t n_custom_settings;
     struct {
         ARRAY_OF(struct setting_override)
     } settings; /* as they were before their first change */

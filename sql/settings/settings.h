@@ -77,6 +77,9 @@ enum status settings_override(struct settings *s, const char *name, const char *
                               struct setting_override *out, struct err *err) MRD_CHECKED;
 /* Restores the earlier value, unless a SET without LOCAL has run since and `keep_set` is true. */
 void settings_end_override(struct settings *s, struct setting_override *o, bool keep_set);
+size_t settings_count_custom(const struct settings *s);
+/* Removes all custom settings but the first n. None of them may have an override. */
+void settings_keep_custom(struct settings *s, size_t n);
 /* Makes "$user" on the search path mean this role; NULL: the current role again. */
 void settings_act_as(struct settings *s, const char *role);
 

@@ -30,7 +30,7 @@ struct value {
 
 /* What a setting was before it was set, since a mark. */
 struct saved {
-    int i;
+    int i;            /* -1: the setting has been removed */
     struct value was; /* its three texts of the transaction */
 };
 

@@ -2,6 +2,13 @@
 #include "base/array.h"
 #include "sql/settings/settings_int.h"
 
+static void free_texts(struct value *v)
+{
+    free(v->now);
+    free(v->after_commit);
+    free(v->after_rollback);
+}
+
 /* Since the last mark once is enough. */
 void settings_save(struct settings *s, int i)
 {
@@ -23,13 +30,8 @@ void settings_save(struct settings *s, int i)
 
 void settings_forget_saved(struct settings *s)
 {
-    while (s->n_saved > 0) {
-        struct value *was = &s->saved[--s->n_saved].was;
-
-        free(was->now);
-        free(was->after_commit);
-        free(was->after_rollback);
-    }
+    while (s->n_saved > 0)
+        free_texts(&s->saved[--s->n_saved].was);
     s->saved_bytes = 0;
     s->marked = false;
     s->last_mark = 0;
@@ -46,14 +48,17 @@ void settings_go_back(struct settings *s, size_t mark)
 {
     while (s->n_saved > mark) {
         struct saved *from = &s->saved[--s->n_saved];
-        struct value *v = &s->values[from->i];
-        bool same = strcmp(v->now, from->was.now) == 0;
+        struct value *v = from->i >= 0 ? &s->values[from->i] : NULL;
+        bool same;
 
-        s->version++;
         s->saved_bytes -= value_bytes(&from->was);
-        free(v->now);
-        free(v->after_commit);
-        free(v->after_rollback);
+        if (v == NULL) {
+            free_texts(&from->was);
+            continue;
+        }
+        same = strcmp(v->now, from->was.now) == 0;
+        s->version++;
+        free_texts(v);
         v->now = from->was.now;
         v->after_commit = from->was.after_commit;
         v->after_rollback = from->was.after_rollback;
@@ -79,9 +84,7 @@ void settings_release(struct settings *s, size_t outer)
             continue;
         }
         s->saved_bytes -= value_bytes(&entry->was);
-        free(entry->was.now);
-        free(entry->was.after_commit);
-        free(entry->was.after_rollback);
+        free_texts(&entry->was);
     }
     s->n_saved = n;
     s->last_mark = outer;
@@ -127,6 +130,31 @@ void settings_end_override(struct settings *s, struct setting_override *o, bool 
     free(o->now);
     free(o->after_commit);
     free(o->after_rollback);
+}
+
+size_t settings_count_custom(const struct settings *s)
+{
+    return s->n_custom;
+}
+
+void settings_keep_custom(struct settings *s, size_t n)
+{
+    if (s->n_custom <= n)
+        return;
+    while (s->n_custom > n) {
+        struct value *v = &s->values[count_values(s) - 1];
+
+        free_texts(v);
+        free(v->at_start);
+        *v = (struct value){0};
+        free(s->custom_names[--s->n_custom]);
+    }
+    /* The entries stay, because marks are positions among them. */
+    for (size_t k = 0; k < s->n_saved; k++) {
+        if (s->saved[k].i >= count_values(s))
+            s->saved[k].i = -1;
+    }
+    s->version++;
 }
 
 void settings_end_txn(struct settings *s, bool committed)
