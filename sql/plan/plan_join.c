@@ -666,6 +666,7 @@ static enum status plan_inner(struct planner *p, const struct query *q, const st
     for (size_t i = 0; i < n; i++)
         TRY(measure(p, q, &units[i], pool, avail, order));
     way = order_joins(p, q, units, n, pool, order);
+    TRY(way == NULL ? plan_check(p) : ST_OK); /* it may have run out of time */
     if (way == NULL)
         return err_set(p->err, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "this LATERAL reference is not supported");

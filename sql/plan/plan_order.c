@@ -525,6 +525,8 @@ static const struct part *join_greedily(struct ordering_work *w)
         struct pair best = {0};
         struct part *joined = arena_zalloc(w->p->mem, sizeof *joined);
 
+        if (plan_check(w->p) != ST_OK)
+            return NULL;
         for (size_t a = 0; a < n; a++) {
             for (size_t b = a + 1; b < n; b++) {
                 rel_set units = parts[a]->units | parts[b]->units;

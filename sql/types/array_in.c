@@ -2,8 +2,11 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "sql/limits.h"
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
+
+enum { WORK_PER_ITEM = 256 }; /* some items take a lookup of a time zone or in the catalog */
 
 /* The text is read twice: first its shape, so that a malformed array is that whatever its items are. */
 struct reader {
@@ -84,6 +87,7 @@ static enum status read_bare(struct reader *r, bool *out_plain)
 static enum status read_item(struct reader *r)
 {
     struct datum item = datum_null(type_item_of(r->array));
+    const size_t before = r->items.len;
     bool plain = false;
     enum status st = ST_OK;
 
@@ -101,6 +105,8 @@ static enum status read_item(struct reader *r)
                                arena_copy(r->in->mem, buf_bytes(&r->word)), r->in->env, r->in->mem,
                                &item, r->err));
     array_put(&r->items, &item);
+    if (r->in->env != NULL)
+        TRY(limit_count(r->in->env, WORK_PER_ITEM + r->items.len - before, r->err));
     array_release_items(r->in->mem, &r->mark);
 out:
     return st;

@@ -7,6 +7,7 @@
 
 #include "base/memory_guard.h"
 #include "base/text.h"
+#include "sql/limits.h"
 #include "sql/types/array.h"
 #include "sql/types/cast.h"
 #include "sql/types/charset.h"
@@ -118,11 +119,13 @@ static enum status reg_in(const struct type_input *in, struct datum *out, struct
 
 static struct bytes reg_out(const struct datum *d, const struct func_env *env, struct arena *mem)
 {
+    enum { WORK_PER_NAME = 1024 };
     struct bytes name;
     bool named;
 
     if (d->i == 0)
         return bytes_str("-");
+    limit_count_guarded(env, WORK_PER_NAME);
     memory_guard_pause();
     named = env != NULL && env->catalog != NULL &&
             env->catalog->name_of(env->catalog->arg, d->type, d->i, mem, &name) == ST_OK;
