@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "sql/catalog/partition.h"
+#include "sql/catalog/row_type.h"
 #include "sql/parse/parse.h"
 
 enum status bind_stored_values(const struct bind_options *opts, const struct table *t,
@@ -22,26 +23,23 @@ enum status bind_stored_values(const struct bind_options *opts, const struct tab
     return bind_rules(opts, bare, out, err);
 }
 
-/* No composite type contains itself, so the recursion ends. */
+static bool is_text_with_rules(enum sql_type type)
+{
+    type = type_is_array(type) ? type_item_of(type) : type;
+    return type == TYPE_CITEXT || type == TYPE_TSQUERY;
+}
+
+static bool field_follows_text_rules(const struct column *field)
+{
+    return is_text_with_rules(field->type);
+}
+
 bool type_follows_text_rules(const struct catalog *c, enum sql_type type)
 {
-    const struct object *o;
-    const struct column *fields;
-    size_t n;
-
-    if (!type_is_record(type)) {
-        type = type_is_array(type) ? type_item_of(type) : type;
-        return type == TYPE_CITEXT || type == TYPE_TSQUERY;
-    }
-    o = catalog_object_by_id(c, type_user_id(type));
-    if (o == NULL)
-        return true;
-    fields = object_columns(o, &n);
-    for (size_t i = 0; i < n; i++) {
-        if (fields[i].computed_sql == NULL && type_follows_text_rules(c, fields[i].type))
-            return true;
-    }
-    return false;
+    if (!type_is_record(type))
+        return is_text_with_rules(type);
+    return catalog_object_by_id(c, type_user_id(type)) == NULL ||
+           row_type_contains(c, type, field_follows_text_rules);
 }
 
 /* The body of a user's function is not looked at. */

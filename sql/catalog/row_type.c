@@ -86,10 +86,8 @@ size_t row_type_common_fields(const struct object *a, const struct object *b)
  * widths of the types above it. */
 struct search {
     const struct catalog *catalog;
-    bool (*test)(const struct column *column); /* may be NULL */
-    bool found;
-    unsigned (*bits_of)(enum sql_type type); /* may be NULL */
-    unsigned bits;
+    void (*fn)(void *arg, const struct column *field); /* may be NULL */
+    void *arg;
     int *depths; /* by position in the catalog; 0: not visited */
 };
 
@@ -114,34 +112,65 @@ static int visit(struct search *s, enum sql_type type)
     for (size_t i = 0; i < n; i++) {
         int below;
 
-        if ((s->test != NULL || s->bits_of != NULL) && columns[i].hidden)
+        if (s->fn != NULL && columns[i].hidden)
             continue;
-        s->found |= s->test != NULL && s->test(&columns[i]);
-        s->bits |= s->bits_of != NULL ? s->bits_of(columns[i].type) : 0;
+        if (s->fn != NULL)
+            s->fn(s->arg, &columns[i]);
         below = visit(s, columns[i].type);
         *depth = below >= *depth ? below + 1 : *depth;
     }
     return *depth;
 }
 
-bool row_type_contains(const struct catalog *c, enum sql_type type,
-                       bool (*test)(const struct column *column))
+void row_type_each_field(const struct catalog *c, enum sql_type type,
+                         void (*fn)(void *arg, const struct column *field), void *arg)
 {
-    struct search s = {.catalog = c, .test = test};
+    struct search s = {.catalog = c, .fn = fn, .arg = arg};
 
     (void)visit(&s, type);
     free(s.depths);
-    return s.found;
+}
+
+struct testing {
+    bool (*test)(const struct column *column);
+    bool found;
+};
+
+static void test_field(void *arg, const struct column *field)
+{
+    struct testing *t = arg;
+
+    t->found |= t->test(field);
+}
+
+bool row_type_contains(const struct catalog *c, enum sql_type type,
+                       bool (*test)(const struct column *column))
+{
+    struct testing t = {.test = test};
+
+    row_type_each_field(c, type, test_field, &t);
+    return t.found;
+}
+
+struct gathering {
+    unsigned (*bits_of)(enum sql_type type);
+    unsigned bits;
+};
+
+static void gather_field(void *arg, const struct column *field)
+{
+    struct gathering *g = arg;
+
+    g->bits |= g->bits_of(field->type);
 }
 
 unsigned row_type_gather(const struct catalog *c, enum sql_type type,
                          unsigned (*bits_of)(enum sql_type type))
 {
-    struct search s = {.catalog = c, .bits_of = bits_of};
+    struct gathering g = {.bits_of = bits_of};
 
-    (void)visit(&s, type);
-    free(s.depths);
-    return s.bits;
+    row_type_each_field(c, type, gather_field, &g);
+    return g.bits;
 }
 
 bool row_type_uses(const struct catalog *c, const struct object *o, const struct object *used)

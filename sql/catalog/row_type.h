@@ -19,6 +19,10 @@ struct record_field *row_type_fields_by_id(const struct enum_defs *all, uint32_t
 size_t row_type_common_fields(const struct object *a, const struct object *b);
 bool row_type_fields_differ(const struct object *a, const struct object *b);
 size_t row_type_count_fields(const struct object *o);
+/* Calls fn once for each visible field of a row type, or an array of it, at any depth. Use this
+ * rather than a recursion, which takes exponential time on types that are nested widely. */
+void row_type_each_field(const struct catalog *c, enum sql_type type,
+                         void (*fn)(void *arg, const struct column *field), void *arg);
 /* Does a column of a row type, at any depth, or an array of it, satisfy the test? */
 bool row_type_contains(const struct catalog *c, enum sql_type type,
                        bool (*test)(const struct column *column));

@@ -237,23 +237,28 @@ static bool lies_over(const struct change *c, uint32_t domain, uint32_t below)
     return domain == below;
 }
 
-/* Does a field of the row type have the domain? A schema change bounds the depth of row types. */
+struct field_search {
+    const struct change *change;
+    uint32_t domain;
+    bool found;
+};
+
+static void find_field_over(void *arg, const struct column *field)
+{
+    struct field_search *s = arg;
+
+    s->found |= lies_over(s->change, field->domain, s->domain);
+}
+
+/* Does a field of the row type have the domain, at any depth? */
 static bool has_field_over(const struct change *c, enum sql_type type, uint32_t domain)
 {
     struct uses *watching = ddl_begin_search(c);
-    const struct object *o = row_type_has_domain(c->catalog, type)
-                                 ? catalog_object_by_id(c->catalog, type_user_id(type))
-                                 : NULL;
-    size_t n = 0;
-    const struct column *fields = o != NULL ? object_columns(o, &n) : NULL;
+    struct field_search s = {c, domain, false};
 
+    row_type_each_field(c->catalog, type, find_field_over, &s);
     ddl_end_search(c, watching);
-    for (size_t i = 0; i < n; i++) {
-        if (!fields[i].hidden &&
-            (lies_over(c, fields[i].domain, domain) || has_field_over(c, fields[i].type, domain)))
-            return true;
-    }
-    return false;
+    return s.found;
 }
 
 static enum status ask_tables(struct change *c, uint32_t id, const struct domain_check *check,

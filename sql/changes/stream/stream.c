@@ -409,28 +409,29 @@ static enum relabeling compare_labels(const struct enum_def *was, const struct e
     return was->n_labels == is->n_labels ? LABELS_SAME : LABELS_ADDED;
 }
 
-/* Tells what the last schema change has done to the enums in a type. Row types nest to a bounded
- * depth. */
-static enum relabeling relabeling_of(const struct stream *s, enum sql_type type)
+struct relabeled {
+    const struct stream *stream;
+    enum relabeling most;
+};
+
+static void note_relabeling(void *arg, const struct column *c)
 {
-    const struct enum_def *was = enum_find(&s->before->enums, type);
-    const struct enum_def *is = enum_find(&s->catalog->enums, type);
-    enum relabeling most = LABELS_SAME;
-    struct record_field *fields;
-    struct arena mem;
-    size_t n = 0;
+    struct relabeled *r = arg;
+    const struct enum_def *was = enum_find(&r->stream->before->enums, c->type);
+    const struct enum_def *is = enum_find(&r->stream->catalog->enums, c->type);
+    enum relabeling own = was != NULL && is != NULL ? compare_labels(was, is) : LABELS_SAME;
 
-    if (!type_is_record(type))
-        return was != NULL && is != NULL ? compare_labels(was, is) : LABELS_SAME;
-    arena_init(&mem, 0);
-    fields = row_type_fields_by_id(&s->catalog->enums, type_user_id(type), &mem, &n);
-    for (size_t i = 0; fields != NULL && i < n; i++) {
-        enum relabeling own = relabeling_of(s, fields[i].value.type);
+    r->most = own > r->most ? own : r->most;
+}
 
-        most = own > most ? own : most;
-    }
-    arena_fini(&mem);
-    return most;
+/* Tells what the last schema change has done to the enums in a column. */
+static enum relabeling relabeling_of(const struct stream *s, const struct column *c)
+{
+    struct relabeled r = {s, LABELS_SAME};
+
+    note_relabeling(&r, c);
+    row_type_each_field(s->catalog, c->type, note_relabeling, &r);
+    return r.most;
 }
 
 /* A new label changes keys and values without a write, so the consumer gets all rows again.
@@ -441,7 +442,7 @@ static bool follow_labels(const struct stream *s, struct followed *f)
 
     for (size_t i = 0; s->o.find_recorded == NULL && i < f->table->n_columns; i++) {
         const struct column *c = &f->table->columns[i];
-        enum relabeling how = c->hidden ? LABELS_SAME : relabeling_of(s, c->type);
+        enum relabeling how = c->hidden ? LABELS_SAME : relabeling_of(s, c);
 
         has_new |= how != LABELS_SAME;
         if (how == LABELS_RENAMED && !f->replaced) {

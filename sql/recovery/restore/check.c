@@ -154,7 +154,57 @@ enum status restore_check_stored_types(const struct table *was, const struct tab
     return ST_OK;
 }
 
-static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is);
+/* Rows are converted through their text, which has the fields by position, at every depth. `seen`
+ * has the pairs of types that were compared, since very many paths can lead to one. */
+static bool compare_row_types(const struct restore_check *c, uint32_t then_id, uint32_t now_id,
+                              struct uses *seen)
+{
+    const struct object *then = catalog_object_by_id(c->then->catalog, then_id);
+    const struct object *now = catalog_object_by_id(c->now, now_id);
+    const catalog_row pair = (catalog_row)then_id << 32 | now_id;
+    size_t n, n_now;
+
+    if (then == NULL || now == NULL)
+        return false;
+    if (uses_has(seen, pair))
+        return true;
+    uses_add(seen, pair);
+    const struct arena_mark mark = arena_mark(c->then->mem);
+    const struct record_field *was = row_type_fields(then, c->then->mem, &n);
+    const struct record_field *is = row_type_fields(now, c->then->mem, &n_now);
+    bool same = n == n_now;
+
+    for (size_t i = 0; same && i < n; i++) {
+        const enum sql_type a = was[i].value.type, b = is[i].value.type;
+
+        same = bytes_eq(was[i].name, is[i].name) && was[i].typmod == is[i].typmod &&
+               type_kind(a) == type_kind(b) &&
+               (!type_is_record(a) || compare_row_types(c, type_user_id(a), type_user_id(b), seen));
+    }
+    arena_cut(c->then->mem, &mark);
+    return same;
+}
+
+static bool same_fields(const struct restore_check *c, uint32_t then_id, uint32_t now_id)
+{
+    struct uses seen = {.lists = true};
+    bool same = compare_row_types(c, then_id, now_id, &seen);
+
+    uses_fini(&seen);
+    return same;
+}
+
+bool check_same_attributes(const struct restore_check *c, const struct object *then,
+                           const struct object *now)
+{
+    return same_fields(c, then->id, now->id);
+}
+
+/* True also for types that are not rows, or arrays of them. */
+static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is)
+{
+    return !type_is_record(was) || same_fields(c, type_user_id(was), type_user_id(is));
+}
 
 static enum status refuse_attributes(const struct restore_check *c, const struct object *then,
                                      struct err *err)
@@ -180,32 +230,6 @@ static enum status check_base_type(const struct restore_check *c, const struct o
                   type_name_format(from->base, from->typmod, c->then->mem));
     return err_hint(err, "Create the domain with its former base type, or restore the whole "
                          "database under another name.");
-}
-
-/* Rows are converted through their text, which has the fields by position, at every depth. */
-bool check_same_attributes(const struct restore_check *c, const struct object *then,
-                           const struct object *now)
-{
-    size_t n, n_now;
-    const struct record_field *was = row_type_fields(then, c->then->mem, &n);
-    const struct record_field *is = row_type_fields(now, c->then->mem, &n_now);
-    bool same = n == n_now;
-
-    for (size_t i = 0; same && i < n; i++)
-        same = bytes_eq(was[i].name, is[i].name) && was[i].typmod == is[i].typmod &&
-               type_kind(was[i].value.type) == type_kind(is[i].value.type) &&
-               same_row_types(c, was[i].value.type, is[i].value.type);
-    return same;
-}
-
-/* True also for types that are not rows, or arrays of them. */
-static bool same_row_types(const struct restore_check *c, enum sql_type was, enum sql_type is)
-{
-    const struct object *then = catalog_object_by_id(c->then->catalog, type_user_id(was));
-    const struct object *now = catalog_object_by_id(c->now, type_user_id(is));
-
-    return !type_is_record(was) ||
-           (then != NULL && now != NULL && check_same_attributes(c, then, now));
 }
 
 /* Do the values of `o` consist of values of this row type? */
