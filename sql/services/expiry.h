@@ -46,8 +46,8 @@ struct expiry_window {
 
 /* Returns the primary key if rows can be found by it, else NULL. */
 const struct index *expiry_key(const struct table *t);
-/* Appends the key that has these values. mem is for temporary use. */
-void expiry_put_key(struct buf *out, const struct datum *values, size_t n,
+/* Appends the table's key that has these values. mem is for temporary use. */
+void expiry_put_key(struct buf *out, const struct table *t, const struct datum *values,
                     const struct func_env *env, struct arena *mem);
 /* Returns schema.table, preceded by the database unless that is the default one. */
 const char *expiry_table_name(const struct catalog *c, const struct table *t, struct arena *mem);

@@ -110,7 +110,7 @@ static enum status find_edge(struct piece_slice *k, struct txn *txn, struct txn_
     TRY(row_decode(t, ix, key, value, wanted, row, mem, err));
     for (size_t i = 0; i < ix->n_parts; i++)
         parts[i] = row[ix->parts[i].column];
-    expiry_put_key(&text, parts, ix->n_parts, &env, mem);
+    expiry_put_key(&text, t, parts, &env, mem);
     *out = arena_strndup(mem, (const char *)text.ptr, text.len);
 out:
     txn_scan_close(scan);

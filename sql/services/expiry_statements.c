@@ -15,6 +15,7 @@
 #include "sql/types/cast.h"
 
 struct results {
+    const struct table *table;
     const struct func_env *env;
     struct arena *mem;
     struct expiry_scan scan;
@@ -77,16 +78,41 @@ static void put_is_due(struct buf *out, const struct table *t)
                (long long)t->ttl_us, type_called(column->type).s);
 }
 
-void expiry_put_key(struct buf *out, const struct datum *values, size_t n,
+/* A comparison would read a bare literal as an anonymous record, or as an oid. */
+static bool needs_type(enum sql_type t)
+{
+    return type_is_composite(t) || (t >= TYPE_REGCLASS && t <= TYPE_REGROLE) || t == TYPE_REGCONFIG;
+}
+
+/* The names of types and other objects may be ambiguous, or closed to the table's owner. So objects
+ * are written as numbers, and COALESCE takes the type from the column; it folds to a constant. */
+static void put_key_value(struct buf *out, const struct column *column, const struct datum *value,
+                          const struct func_env *env, struct arena *mem)
+{
+    const enum sql_type type = column->type;
+    struct func_env own = *env;
+
+    if (needs_type(type_is_array(type) ? type_item_of(type) : type))
+        own.catalog = NULL;
+    buf_printf(out, "%s", needs_type(type) ? "COALESCE(" : "");
+    deparse_literal(out,
+                    &(struct datum){.type = TYPE_UNKNOWN, .s = datum_output(value, &own, mem)});
+    if (needs_type(type)) {
+        buf_printf(out, ", ");
+        deparse_ident(out, column->name);
+        buf_put_u8(out, ')');
+    }
+}
+
+void expiry_put_key(struct buf *out, const struct table *t, const struct datum *values,
                     const struct func_env *env, struct arena *mem)
 {
+    const struct index *key = expiry_key(t);
     struct arena_mark mark = arena_mark(mem);
 
-    for (size_t i = 0; i < n; i++) {
-        struct bytes text = datum_output(&values[i], env, mem);
-
+    for (size_t i = 0; i < key->n_parts; i++) {
         buf_printf(out, "%s", i > 0 ? ", " : "(");
-        deparse_literal(out, &(struct datum){.type = TYPE_UNKNOWN, .s = text});
+        put_key_value(out, &t->columns[key->parts[i].column], &values[i], env, mem);
     }
     buf_put_u8(out, ')');
     arena_cut(mem, &mark);
@@ -117,7 +143,7 @@ static bool take_row(void *arg, const struct datum *values, size_t n)
     struct results *r = arg;
 
     buf_reset(&r->key);
-    expiry_put_key(&r->key, values, n - 1, r->env, r->mem);
+    expiry_put_key(&r->key, r->table, values, r->env, r->mem);
     r->scan.n_rows++;
     if (datum_is_true(&values[n - 1]))
         r->scan.due[r->scan.n_due++] = copy_text(&r->key, r->mem);
@@ -210,7 +236,7 @@ void expiry_close(struct expiry_session *e)
 enum status expiry_scan(struct expiry_session *e, const struct expiry_window *window,
                         struct arena *mem, struct expiry_scan *out, struct err *err)
 {
-    struct results r = {.env = session_env(e->session), .mem = mem};
+    struct results r = {.table = e->table, .env = session_env(e->session), .mem = mem};
     struct buf sql = {0};
     enum status st;
 
