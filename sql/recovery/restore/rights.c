@@ -6,6 +6,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/matview.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/trigger.h"
@@ -168,6 +169,57 @@ static void require_all_extensions(struct applicant *a, const struct object *o)
         require_extensions(a, policies.items[i], refs_of(then, policies.items[i]));
 }
 
+/* Returns the table of today to which the restored partition, or one above it, is attached. */
+static const struct table *attached_to(const struct restore_check *c, const struct table *t)
+{
+    const struct catalog *then = c->then->catalog;
+    struct dependents all;
+
+    if (!c->request->dependents)
+        return NULL;
+    while (t->partition_of != 0 && restore_spec_has(c->request, t->partition_of))
+        t = partition_parent(then, t);
+    all = restore_find_dependents(c->request, then, c->now, c->then->mem);
+    for (const struct dependent *d = all.items; d < all.items + all.n; d++) {
+        if (d->kind == DEPENDENT_ATTACHMENT && d->item->id == t->id)
+            return d->now->table;
+    }
+    return NULL;
+}
+
+static bool have_same_names(const struct table *a, const uint32_t *of_a, const struct table *b,
+                            const uint32_t *of_b, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(a->columns[table_column_of_id(a, of_a[i])].name,
+                   b->columns[table_column_of_id(b, of_b[i])].name) != 0)
+            return false;
+    }
+    return true;
+}
+
+/* A new partition gets the keys of its table without any privilege, and keeps them if it is
+ * detached. `parent` is the table that the key references today. */
+static bool inherits_key(const struct restore_check *c, const struct table *t,
+                         const struct constraint *k, const struct table *parent)
+{
+    const struct foreign_key *was = k->foreign;
+    const struct table *above = k->parent_id != 0 ? attached_to(c, t) : NULL;
+
+    for (size_t i = 0; above != NULL && i < above->n_constraints; i++) {
+        const struct foreign_key *is = above->constraints[i].foreign;
+
+        if (is != NULL && is->parent == parent->id && is->n == was->n &&
+            is->on_delete == was->on_delete && is->on_update == was->on_update &&
+            have_same_names(above, is->columns, t, was->columns, is->n) &&
+            have_same_names(parent, is->parent_columns,
+                            catalog_table_by_id(c->then->catalog, was->parent), was->parent_columns,
+                            is->n))
+            return true;
+    }
+    return false;
+}
+
 static void require_parents(struct applicant *a, const struct table *t)
 {
     const struct restore_check *c = a->c;
@@ -180,9 +232,12 @@ static void require_parents(struct applicant *a, const struct table *t)
             restore_skips(c->request, key->parent))
             continue;
         parent = check_counterpart(c, catalog_object_by_id(c->then->catalog, key->parent));
-        if (parent != NULL)
-            require_on_schema(a, catalog_schema_name(c->now, parent->schema), RIGHT_USAGE);
+        if (parent == NULL || a->st != ST_OK)
+            continue;
+        require_on_schema(a, catalog_schema_name(c->now, parent->schema), RIGHT_USAGE);
         require(a, parent, RIGHT_REFERENCES);
+        if (a->st != ST_OK && inherits_key(c, t, &t->constraints[i], parent->table))
+            a->st = ST_OK;
     }
 }
 
