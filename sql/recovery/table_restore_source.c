@@ -4,6 +4,7 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
+#include "recovery/format/fence.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/database_ancestry.h"
@@ -11,6 +12,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
+#include "sql/recovery/cluster_restore/switch_back.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/rights.h"
@@ -464,6 +466,32 @@ static void warn_of_abandoned_branch(struct planning *p, const char *former)
                        former);
 }
 
+/* A statement that names a cluster gets its backups even if another one was the primary then. */
+static enum status warn_of_takeover(struct planning *p, struct err *err)
+{
+    const tstamp ts = p->source->ts;
+    char time[BACKUP_TIME_TEXT];
+    struct backup_folder folder;
+    struct backup_fence fence;
+    struct switch_back back;
+    struct err ignored;
+    enum status st;
+
+    TRY(backups_own_folder(p->s->db->opts.backups, p->request.destination, p->how.cancel, &p->mem,
+                           &folder, err));
+    folder.cluster_id = database_folder_cluster(p->request.cluster_id, &p->mem);
+    if (backup_fence_read(&folder, &p->mem, &fence, &ignored) == ST_OK && !fence.lacks_signature &&
+        fence.restored_to != 0 && ts > fence.restored_to)
+        back = (struct switch_back){.successor = fence.successor, .restored_to = fence.restored_to};
+    else if (!switch_back_abandons(&folder, ts, &p->mem, &back))
+        return ST_OK;
+    session_notice(p->s, SQLSTATE_WARNING, "WARNING",
+                   "cluster \"%s\" took over from the source of this backup as of %s",
+                   back.successor, backup_time_text(back.restored_to, time));
+out:
+    return st;
+}
+
 /* `folder` was chosen for a backup that may be later than `limit`. Up to there, the folder of the
  * other kind, the cluster's or the database's, may have a newer time than *io. */
 static enum status raise_to_other_folder(struct planning *p, struct backup_folder folder,
@@ -729,6 +757,8 @@ enum status planning_open_source(struct planning *p, struct err *err)
     }
     if (!p->t->from_history)
         TRY(prefer_own_database(p, &written, err));
+    if (names_cluster && !r->latest && !p->t->from_history)
+        TRY(warn_of_takeover(p, err));
     if (is_newest && p->doubt.reach > p->source->ts)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "a newer backup is passed over: %s",
                        p->doubt.text);

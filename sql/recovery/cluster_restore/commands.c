@@ -126,15 +126,17 @@ static enum status check_name(const struct cluster_restore *r, const struct back
 
 /* A fenced cluster may go on making backups, which then look newer than those of its successor.
  * The drill recognizes the warning by its SQLSTATE. */
-static void warn_of_successor(struct command *cmd, const struct backup_folder *source,
+static void warn_of_successor(struct command *cmd, const struct backup_folder *source, tstamp ts,
                               struct err *out_warning)
 {
     struct backup_fence fence;
     struct switch_back back = {0};
     char time[BACKUP_TIME_TEXT];
+    bool lacks_backup = false;
 
     if (!fence_names_other(cmd->r, source, &cmd->mem, &fence)) {
-        if (!switch_back_lacks_backup(source, &cmd->mem, &back)) /* R13 */
+        lacks_backup = switch_back_lacks_backup(source, &cmd->mem, &back); /* R13 */
+        if (!lacks_backup && !switch_back_abandons(source, ts, &cmd->mem, &back))
             return;
         fence = (struct backup_fence){.restored_to = back.restored_to, .successor = back.successor};
     }
@@ -142,8 +144,9 @@ static void warn_of_successor(struct command *cmd, const struct backup_folder *s
                   "cluster \"%s\" took over from the source of this backup as of %s",
                   fence.successor, backup_time_text(fence.restored_to, time));
     if (back.at != 0)
-        (void)err_detail(out_warning, "The source switched back at %s, and has no later backup.",
-                         backup_time_text(back.at, time));
+        (void)err_detail(out_warning, "The source switched back at %s, and %s.",
+                         backup_time_text(back.at, time),
+                         lacks_backup ? "has no later backup" : "discarded this state");
     (void)err_hint(out_warning, "What it has committed since is only in its own backups.");
 }
 
@@ -172,7 +175,7 @@ static enum status choose_backup(struct command *cmd, const struct restore_reque
     if (request->rejoin)
         TRY(rejoin_find_fence(r, reader, cmd->how, &cmd->wanted.own_fence, err));
     if (!request->standby) /* the job of a standby reports it */
-        warn_of_successor(cmd, &folder, out_warning);
+        warn_of_successor(cmd, &folder, backup_reader_time(reader), out_warning);
     cmd->wanted.source = folder.cluster_id;
     cmd->wanted.requested = backup_reader_time(reader);
 out:

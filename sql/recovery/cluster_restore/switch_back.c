@@ -17,8 +17,8 @@ static bool has_name(const struct backup_folder *folder, const char *name, struc
            strcmp(newest.cluster_name, name) == 0;
 }
 
-/* Reads the restore state and the name of a cluster from its newest backup, into mem. */
-static enum status read_origin(const struct backup_folder *folder, struct arena *mem,
+/* Reads the restore state and the name of a cluster from its backups at ts, into mem. */
+static enum status read_origin(const struct backup_folder *folder, tstamp ts, struct arena *mem,
                                struct restore_state *out_state, const char **out_name,
                                struct err *err)
 {
@@ -34,7 +34,7 @@ static enum status read_origin(const struct backup_folder *folder, struct arena 
     span.start = arena_copy(mem, buf_bytes(&key));
     buf_put_u8(&key, 0);
     span.end = buf_bytes(&key);
-    TRY(backup_reader_open(folder, BACKUP_NEWEST, &reader, err));
+    TRY(backup_reader_open(folder, ts, &reader, err));
     scan = backup_scan_open(reader, span, BACKUP_SCAN_LIVE);
     TRY(backup_scan_next(scan, &row, err));
     TRY(restore_state_decode(row.value, mem, out_state, err));
@@ -58,7 +58,7 @@ static bool came_back_from(const struct backup_folder *folder, const struct back
     /* A cluster that can rejoin also signs its fences (BF10). */
     if (backup_fence_read(other, mem, &fence, &ignored) != ST_OK || fence.lacks_signature ||
         fence.at <= after || !has_name(folder, fence.successor, mem) ||
-        read_origin(other, mem, &state, &name, &ignored) != ST_OK ||
+        read_origin(other, BACKUP_NEWEST, mem, &state, &name, &ignored) != ST_OK ||
         state.promotion != PROMOTION_DONE || strcmp(state.source, folder->cluster_id) != 0)
         return false;
     *out = (struct switch_back){.at = fence.at,
@@ -96,4 +96,56 @@ bool switch_back_lacks_backup(const struct backup_folder *folder, struct arena *
 
     return backup_last_time(folder, TSTAMP_MAX, mem, &newest, &ignored) == ST_OK &&
            switch_back_find(folder, newest, mem, out);
+}
+
+/* Reads the restore state of the cluster's first promotion after ts. Each begins an interval. */
+static bool find_next_promotion(const struct backup_folder *folder, tstamp ts, struct arena *mem,
+                                struct restore_state *out)
+{
+    struct backup_listing listing;
+    struct restore_state state;
+    struct err ignored;
+    const char *name;
+    bool found = false;
+
+    if (backup_list(folder, mem, &listing, &ignored) != ST_OK)
+        return false;
+    for (size_t i = listing.n_intervals; i-- > 0 && listing.intervals[i].from > ts;) {
+        enum status st =
+            read_origin(folder, listing.intervals[i].from, mem, &state, &name, &ignored);
+
+        if (st == ST_NOTFOUND || (st == ST_OK && state.promoted_at <= ts))
+            break;
+        if (st == ST_OK) {
+            *out = state;
+            found = true;
+        }
+    }
+    return found;
+}
+
+bool switch_back_abandons(const struct backup_folder *folder, tstamp ts, struct arena *mem,
+                          struct switch_back *out)
+{
+    struct backup_folder other = *folder;
+    struct restore_state own = {0}, theirs = {0};
+    struct switch_back back = {0};
+    struct err ignored;
+    bool found = find_next_promotion(folder, ts, mem, &own);
+
+    other.cluster_id = own.source;
+    if (found &&
+        read_origin(&other, own.applied, mem, &theirs, &back.successor, &ignored) == ST_OK) {
+        found =
+            theirs.promotion == PROMOTION_DONE && strcmp(theirs.source, folder->cluster_id) == 0;
+        back.at = own.promoted_at;
+        back.successor_id = own.source;
+        back.restored_to = theirs.applied;
+    } else { /* there is no later backup yet, or the one that the cluster took has expired */
+        found = switch_back_find(folder, ts, mem, &back);
+    }
+    if (!found || ts <= back.restored_to)
+        return false;
+    *out = back;
+    return true;
 }

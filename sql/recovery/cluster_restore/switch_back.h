@@ -25,5 +25,9 @@ bool switch_back_find(const struct backup_folder *folder, tstamp after, struct a
 /* The same, after the last time that the folder can restore: all its backups are outdated. */
 bool switch_back_lacks_backup(const struct backup_folder *folder, struct arena *mem,
                               struct switch_back *out);
+/* Did a switch back discard the state that the folder's cluster had at ts? Then *out is that one,
+ * however many have followed it. */
+bool switch_back_abandons(const struct backup_folder *folder, tstamp ts, struct arena *mem,
+                          struct switch_back *out);
 
 #endif
