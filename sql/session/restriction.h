@@ -13,6 +13,11 @@
 #include "sql/session/currvals.h"
 #include "sql/session/routine_frame.h"
 
+/* The session-level advisory locks that an owner's code holds, once for each time it took them. */
+struct owner_locks {
+    ARRAY_OF(struct func_lock)
+};
+
 struct restriction {
     struct restriction *outer;
     struct routine_frame as_owner;
@@ -22,9 +27,7 @@ struct restriction {
     struct {
         ARRAY_OF(struct setting_override)
     } settings; /* as they were before their first change */
-    struct {
-        ARRAY_OF(struct func_lock)
-    } locks; /* the session-level advisory locks that it holds, once for each time it took them */
+    struct owner_locks locks;
     struct rng rng; /* the session's, which the operation does not use */
     struct currval_mark currvals;
     bool no_writes; /* the session's */

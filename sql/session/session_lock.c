@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/bind/routine.h"
 #include "sql/services/activity/wait_graph.h"
 #include "sql/services/locks/advisory.h"
 #include "sql/session/restriction.h"
@@ -26,7 +27,8 @@ struct session_locks {
         size_t n_tentative; /* of those, by an attempt that may yet be retried (L4) */
     } * items;              /* in the order of their keys, because a session may have thousands */
     size_t n, cap, n_for_txn;
-    struct txn *beside; /* has those of a transaction that only reads; or NULL */
+    struct txn *beside;         /* has those of a transaction that only reads; or NULL */
+    struct owner_locks of_load; /* these end with the transaction at the latest */
     struct activity_advisory shown;
     struct deadlock_watch watch; /* of the current wait */
 };
@@ -158,6 +160,26 @@ static enum status share_point(struct session *s, const struct func_lock *lock,
     return *out_has ? take_for_txn(s, lock, how, out_got, err) : ST_OK;
 }
 
+/* Does an owner's code run in a superuser's load of a dump? The code can change the search path,
+ * so only check_function_bodies tells. */
+static bool acts_in_load(const struct session *s)
+{
+    const struct func_user *loader = s->env.user;
+
+    while (loader->on_behalf != NULL)
+        loader = loader->on_behalf;
+    return loader->superuser && loader->role != s->env.user->role &&
+           !routine_bodies_are_checked(&s->env);
+}
+
+/* Returns NULL if the session's own code runs. */
+static struct owner_locks *locks_of_owner(struct session *s)
+{
+    if (s->routines.restriction != NULL)
+        return &s->routines.restriction->locks;
+    return acts_in_load(s) ? &s->locks->of_load : NULL;
+}
+
 static enum status take_for_session(struct session *s, const struct func_lock *lock,
                                     const struct advisory_wait *how, bool *out_got, struct err *err)
 {
@@ -180,10 +202,12 @@ static enum status take_for_session(struct session *s, const struct func_lock *l
         }
     }
     if (st == ST_OK && *out_got) {
+        struct owner_locks *owners = locks_of_owner(s);
+
         add(l, lock, false)->n_tentative += s->routines.may_retry;
         s->routines.has_locked |= s->routines.may_retry;
-        if (s->routines.restriction != NULL)
-            *ARRAY_PUSH(&s->routines.restriction->locks) = *lock;
+        if (owners != NULL)
+            *ARRAY_PUSH(owners) = *lock;
         s->batch.kept |= s->mode == TXN_READ_WRITE; /* or it would be taken twice */
     }
 out:
@@ -324,6 +348,17 @@ static void let_released_go(struct session *s, const struct txn_patience *how)
     ARRAY_FINI(&gone);
 }
 
+static void release_owners(struct session *s, struct owner_locks *all)
+{
+    while (all->n > 0) {
+        const struct txn_patience how = session_patience(s);
+        struct held_lock *h = find(s->locks, &all->items[--all->n], false);
+
+        if (h != NULL && h->n > 0)
+            release_once(s, h, &how);
+    }
+}
+
 void session_settle_locks(struct session *s, bool undo)
 {
     struct txn_patience how;
@@ -331,6 +366,8 @@ void session_settle_locks(struct session *s, bool undo)
     if (!s->routines.has_locked)
         return;
     s->routines.has_locked = false;
+    if (undo) /* or the list would keep locks that are gone */
+        release_owners(s, &s->locks->of_load);
     for (size_t i = s->locks->n; i-- > 0;) {
         struct held_lock *h = &s->locks->items[i];
 
@@ -342,24 +379,23 @@ void session_settle_locks(struct session *s, bool undo)
     let_released_go(s, &how);
 }
 
-/* A restricted operation can release only what it has taken. */
-static bool may_release(struct restriction *r, const struct func_lock *lock)
+/* An owner's code can release only what it has taken. */
+static bool may_release(struct owner_locks *owners, const struct func_lock *lock)
 {
-    for (size_t i = r != NULL ? r->locks.n : 0; i-- > 0;) {
-        if (is_lock(&r->locks.items[i], lock)) {
-            ARRAY_REMOVE(&r->locks, i);
+    for (size_t i = owners != NULL ? owners->n : 0; i-- > 0;) {
+        if (is_lock(&owners->items[i], lock)) {
+            ARRAY_REMOVE(owners, i);
             return true;
         }
     }
-    return r == NULL;
+    return owners == NULL;
 }
 
 static enum status release(void *arg, const struct func_lock *lock, bool *out_held, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
-    struct held_lock *h =
-        may_release(s->routines.restriction, lock) ? find(s->locks, lock, false) : NULL;
+    struct held_lock *h = may_release(locks_of_owner(s), lock) ? find(s->locks, lock, false) : NULL;
 
     (void)err;
     *out_held = h != NULL && h->n > 0;
@@ -382,25 +418,18 @@ static void let_all_go(struct session *s, const struct txn_patience *how)
 
 void session_unlock_restricted(struct session *s)
 {
-    struct restriction *r = s->routines.restriction;
-    struct txn_patience how = session_patience(s);
-
-    while (r->locks.n > 0) {
-        struct held_lock *h = find(s->locks, &r->locks.items[--r->locks.n], false);
-
-        if (h != NULL && h->n > 0)
-            release_once(s, h, &how);
-    }
+    release_owners(s, &s->routines.restriction->locks);
 }
 
 static enum status release_all(void *arg, struct err *err)
 {
     struct session *s = arg;
     struct txn_patience how = session_patience(s);
+    struct owner_locks *owners = locks_of_owner(s);
 
     (void)err;
-    if (s->routines.restriction != NULL)
-        session_unlock_restricted(s);
+    if (owners != NULL)
+        release_owners(s, owners);
     else
         let_all_go(s, &how);
     return ST_OK;
@@ -430,6 +459,7 @@ void session_end_txn_locks(struct session *s)
 {
     struct session_locks *l = s->locks;
 
+    release_owners(s, &l->of_load);
     if (l->n_for_txn > 0) {
         struct txn_patience how = session_patience(s);
         size_t n = 0;
@@ -468,6 +498,7 @@ void session_close_locks(struct session *s)
     struct txn_patience how = {.deadline_mono_ns = mono_now() + CLOSE_NS};
 
     let_all_go(s, &how);
+    ARRAY_FINI(&s->locks->of_load);
     free(s->locks->items);
     free(s->locks);
 }
