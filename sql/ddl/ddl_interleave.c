@@ -10,6 +10,7 @@
 #include "sql/catalog/row.h"
 #include "sql/catalog/row_type.h"
 #include "sql/catalog/table_job.h"
+#include "sql/catalog/wanted.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/ddl_job_share.h"
 #include "sql/ddl/ddl_protection.h"
@@ -179,7 +180,8 @@ enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *ou
     *out = false;
     if (ddl_checks_bodies(c) ||
         !((k != NULL ? is_awaited_interleaving(k) : table_awaited_children(c->catalog, t) > 0) ||
-          ddl_may_load_protected(c, t) || ddl_load_may_name_index(c, t)))
+          ddl_may_load_protected(c, t) || ddl_load_may_name_index(c, t) ||
+          (dump_is_reading(c->env->env) && catalog_residencies_clash(c->catalog, t))))
         return ST_OK;
     row_put_range(&start, &end, t, &t->indexes[0]);
     o.start = buf_bytes(&start);

@@ -12,7 +12,8 @@
 bool ddl_load_may_name_index(const struct change *change, const struct table *t);
 /* pg_restore -j truncates each new table before it loads it, when the table's children may have
  * their rows already. Sets *out for an empty table of a family that is being restored, and for an
- * empty table that is protected or whose indexes the rows of others may name. */
+ * empty table that is protected, whose indexes the rows of others may name, or whose new keys could
+ * not be inside all of its residencies. */
 enum status ddl_skips_truncate(struct change *c, const struct table *t, bool *out,
                                struct err *err) MRD_CHECKED;
 

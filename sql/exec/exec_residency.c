@@ -11,6 +11,7 @@
 #include "sql/catalog/wanted.h"
 #include "sql/exec/exec_int.h"
 #include "sql/exec/exec_write.h"
+#include "sql/limits.h"
 #include "txn/admin/tablet_list.h"
 
 enum { RESIDENCY_WAIT_S = 60, LOOK_MS = 250 };
@@ -102,12 +103,16 @@ static enum status refuse(const struct table *t, node_id outside, struct err *er
                          "watch\" to follow their progress.");
 }
 
+/* Nobody else sees a catalog of the session's own, so nothing would move. */
+static int64_t end_of_patience(const struct catalog *c)
+{
+    return mono_now() + (c->from < 0 ? 0 : RESIDENCY_WAIT_S * (int64_t)NS_PER_S);
+}
+
 static enum status await(struct run *r, struct inspection *in, const struct table *t,
                          struct err *err)
 {
-    /* Nobody else sees a catalog of the session's own, so nothing would move. */
-    int64_t patience = in->catalog.from < 0 ? 0 : RESIDENCY_WAIT_S * (int64_t)NS_PER_S;
-    int64_t until = mono_now() + patience;
+    const int64_t until = end_of_patience(&in->catalog);
     node_id outside = 0;
     bool filled;
     enum status st;
@@ -160,8 +165,10 @@ out:
     return st;
 }
 
-enum status residency_check_new(struct txn_space *space, const struct catalog *c,
-                                const struct func_env *env, const struct table *t, struct err *err)
+/* *out_node is that of inspect(). */
+static enum status inspect_new(struct txn_space *space, const struct catalog *c,
+                               const struct func_env *env, const struct table *t, node_id *out_node,
+                               struct err *err)
 {
     struct arena mem;
     struct inspection in = {.space = space,
@@ -169,14 +176,42 @@ enum status residency_check_new(struct txn_space *space, const struct catalog *c
                             .how = {env->deadline_mono_ns, env->cancel},
                             .catalog = *c,
                             .mem = &mem};
-    node_id outside = 0;
     enum status st;
 
+    *out_node = 0;
     in.catalog.watch = NULL;
     if (env->topology == NULL || catalog_is_temp(t->id) || !place_has_residency(&in.catalog, t))
         return ST_OK;
     arena_init(&mem, 0);
-    st = inspect(&in, t, &outside, err);
+    st = inspect(&in, t, out_node, err);
     arena_fini(&mem);
+    return st;
+}
+
+enum status residency_check_new(struct txn_space *space, const struct catalog *c,
+                                const struct func_env *env, const struct table *t, struct err *err)
+{
+    node_id outside;
+    enum status st = inspect_new(space, c, env, t, &outside, err);
+
     return st == ST_OK && outside != 0 ? refuse(t, outside, err) : st;
+}
+
+enum status residency_await_tablets(struct txn_space *space, const struct catalog *c,
+                                    const struct func_env *env, const struct table *t,
+                                    struct err *err)
+{
+    const int64_t until = end_of_patience(c);
+    node_id outside;
+    enum status st;
+
+    for (;;) {
+        TRY(inspect_new(space, c, env, t, &outside, err));
+        if (outside == 0 || mono_now() >= until)
+            return ST_OK;
+        mono_sleep_until(mono_now() + LOOK_MS * (int64_t)NS_PER_MS);
+        TRY(limit_time(env, err));
+    }
+out:
+    return st;
 }

@@ -7,6 +7,10 @@
 #include "placement/core/wanted.h"
 #include "txn/txn.h"
 
+struct catalog;
+struct func_env;
+struct table;
+
 struct residency_probe {
     struct txn_space *space;
     const struct txn_patience *how;
@@ -20,5 +24,10 @@ struct residency_probe {
 enum status residency_find_outside(const struct residency_probe *probe,
                                    const struct wanted_range *keys, node_id *io_node,
                                    struct err *err) MRD_CHECKED;
+/* Waits until the keys that the table has, or gets next, are inside its residency. It gives up when
+ * a first row would, but without an error. */
+enum status residency_await_tablets(struct txn_space *space, const struct catalog *c,
+                                    const struct func_env *env, const struct table *t,
+                                    struct err *err) MRD_CHECKED;
 
 #endif

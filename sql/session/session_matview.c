@@ -5,6 +5,7 @@
 #include "sql/catalog/dump_options.h"
 #include "sql/catalog/matview.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec_residency.h"
 #include "txn/tables/table_locks.h"
 
 enum status session_check_matview(struct session *s, const struct stmt *stmt, struct arena *mem,
@@ -132,12 +133,28 @@ static bool may_work_after_load(const char *sqlstate)
            strcmp(sqlstate, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) == 0;
 }
 
+/* The view is new, and the schema change that fills it cannot wait for its tablets to move. */
+static enum status await_residency(struct session *s, const struct create_as_stmt *refresh,
+                                   struct err *err)
+{
+    const struct table *view = NULL;
+    enum status st;
+
+    TRY(session_check_refresh(s, refresh, &view, err));
+    if (!refresh->no_data)
+        st = residency_await_tablets(s->db->opts.space, s->catalog, &s->env, view, err);
+out:
+    return st;
+}
+
 enum status session_dump_refresh(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                                  struct err *err)
 {
     const bool in_block = s->state == SESSION_IN_TXN;
-    enum status st = in_block ? session_begin_subtxn(s, err) : ST_OK;
+    enum status st = await_residency(s, stmt->create_as, err);
 
+    if (st == ST_OK && in_block)
+        st = session_begin_subtxn(s, err);
     if (st != ST_OK)
         return st;
     st = session_ddl(s, stmt, tag, size, err);

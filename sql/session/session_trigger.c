@@ -2,8 +2,11 @@
 
 #include <stdio.h>
 
+#include "sql/bind/routine.h"
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/rights.h"
+#include "sql/exec/exec_residency.h"
 #include "sql/limits.h"
 #include "sql/plpgsql/plpgsql.h"
 #include "sql/session/routine_frame.h"
@@ -252,6 +255,18 @@ out:
     return st;
 }
 
+/* pg_restore -j truncates each new table in the transaction of its COPY, which then cannot wait for
+ * a residency. So the TRUNCATE waits, before it takes any lock. */
+static enum status await_residency_of_load(struct session *s, const struct truncation *t,
+                                           struct err *err)
+{
+    if (t->tables.n != 1 || s->state != SESSION_IN_TXN || routine_bodies_are_checked(&s->env) ||
+        !dump_is_reading(&s->env))
+        return ST_OK;
+    return residency_await_tablets(s->db->opts.space, t->catalog, &s->env,
+                                   t->tables.items[0]->table, err);
+}
+
 enum status session_truncate(struct session *s, const struct stmt *stmt, char *tag, size_t size,
                              struct err *err)
 {
@@ -261,7 +276,10 @@ enum status session_truncate(struct session *s, const struct stmt *stmt, char *t
     if (st != ST_OK)
         return st;
     t = truncation_of(s, stmt->truncate);
+    st = await_residency_of_load(s, &t, err);
     truncation_fini(&t);
+    if (st != ST_OK)
+        return st;
     if (!t.has_triggers)
         return session_ddl(s, stmt, tag, size, err);
     (void)snprintf(tag, size, "%s", stmt_tag(stmt));
