@@ -515,6 +515,7 @@ struct bind_rights {
     /* Returns the catalog that decides on a relation that is gone, or NULL. May be NULL. */
     const struct catalog *(*before_drop)(void *arg, uint32_t relation);
     void *arg;
+    const struct object *invoker_view; /* the security_invoker view that is being bound, or NULL */
 };
 
 /* Where a value without columns stands: in errors. */

@@ -94,6 +94,20 @@ static enum status check_schemas(const struct bind_rights *whose, const struct o
     return rights_check(whose->catalog, whose->role, &schema, RIGHT_USAGE, err);
 }
 
+/* The owner of a security_invoker view has named its relations, so that role's USAGE will do. */
+static bool is_named_by_view(const struct bind_rights *whose, const struct object *o)
+{
+    const struct object *view = whose->invoker_view;
+
+    for (size_t i = 0; view != NULL && i < view->view->n_needs; i++) {
+        if (view->view->needs[i].object == o->id)
+            return check_schemas(
+                       &(struct bind_rights){whose->catalog, whose->bound, .role = view->owner}, o,
+                       NULL) == ST_OK;
+    }
+    return false;
+}
+
 static const struct bind_rights *
 rights_before_drop(struct binder *b, const struct bind_rights *whose, const struct object *o)
 {
@@ -113,7 +127,8 @@ static enum status note_access(struct binder *b, struct bind_access a, int pos, 
     if (!a.whose->all && a.whose->before_drop != NULL && today(a.whose, a.object) == NULL)
         a.whose = rights_before_drop(b, a.whose, a.object);
     if (!a.whose->all && !b->in_policy && !catalog_is_temp(a.object->id) &&
-        !is_restored_along(b, a.object) && check_schemas(a.whose, a.object, err) != ST_OK)
+        !is_restored_along(b, a.object) && !is_named_by_view(a.whose, a.object) &&
+        check_schemas(a.whose, a.object, err) != ST_OK)
         return err_position(err, pos);
     b->accesses = memcpy(arena_alloc(b->mem, sizeof a), &a, sizeof a);
     return ST_OK;
@@ -156,9 +171,12 @@ const struct bind_rights *bind_rights_of_view(struct binder *b, const struct obj
         now = view;
     if (asks->invoker != NULL)
         asks = asks->invoker;
-    if (now->view->invoker)
-        return asks;
     own = arena_alloc(b->mem, sizeof *own);
+    if (now->view->invoker) {
+        *own = *asks;
+        own->invoker_view = now;
+        return own;
+    }
     *own = (struct bind_rights){asks->catalog, asks->bound, now->owner,
                                 roles_is_superuser(asks->catalog, now->owner), .invoker = asks};
     return own;
