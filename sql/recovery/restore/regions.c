@@ -24,8 +24,8 @@ static enum status refuse(const struct table *t, const char *why, struct err *er
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "no node can restore table \"%s\" inside its residency", t->name);
     (void)err_detail(err, "One node handles all rows of a restore, and %s.", why);
-    return err_hint(err, "Restore tables with different residencies separately, or add WITH "
-                         "(allow_transit) to let the rows pass through any node.");
+    return err_hint(err, "Add WITH (allow_transit) to let the rows pass through any node. Tables "
+                         "with one residency each can be restored separately instead.");
 }
 
 static enum status add_table(struct common_regions *common, const struct catalog *c,

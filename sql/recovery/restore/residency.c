@@ -1,5 +1,5 @@
 /* A restored table gets the policies of then, which must not take its rows out of a residency that
- * they were given later. */
+ * they were given later. Rows that go into an existing table get its policies instead. */
 #include "base/text.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/placement.h"
@@ -55,24 +55,36 @@ static enum status refuse_copy(const struct table *now, struct err *err)
                          "= 'drop') for a copy without any.");
 }
 
-/* A dropped table that had a residency leaves a note, which lasts as long as its rows. */
-static enum status check_dropped(struct residency_check *r, const struct table *then,
-                                 struct err *err)
+/* A dropped table that had a residency leaves a note, which lasts as long as its rows. Loads
+ * r->before_drop, or returns ST_NOTFOUND if there is no note, or the source is as new. */
+static enum status load_before_drop(struct residency_check *r, const struct table *then,
+                                    struct err *err)
 {
     struct buf start = {0};
     tstamp dropped;
     enum status st;
 
     row_put_table(&start, then->id);
-    TRY(left_since(r->txn, buf_bytes(&start), r->c->then->mem, &dropped, err));
-    if (dropped - 1 <= r->c->request->ts)
-        goto out;
+    TRY(r->has_notes ? left_since(r->txn, buf_bytes(&start), r->c->then->mem, &dropped, err)
+                     : ST_NOTFOUND);
+    TRY(dropped - 1 > r->c->request->ts ? ST_OK : ST_NOTFOUND);
     if (r->before_drop_ts != dropped - 1)
         st = restore_load_catalog(r->c->space, dropped - 1, r->c->how, &r->before_drop, err);
     if (st != ST_OK && !restore_is_too_old(st, err))
         goto out;
     r->before_drop_ts = dropped - 1;
     st = ST_OK;
+out:
+    buf_fini(&start);
+    return st;
+}
+
+static enum status check_dropped(struct residency_check *r, const struct table *then,
+                                 struct err *err)
+{
+    enum status st;
+
+    TRY(load_before_drop(r, then, err));
     if (r->before_drop != NULL
             ? !could_leave(r, then, r->before_drop, catalog_table_by_id(r->before_drop, then->id))
             : place_has_residency(r->c->then->catalog, then))
@@ -84,17 +96,91 @@ static enum status check_dropped(struct residency_check *r, const struct table *
     st = err_hint(err, "Restore it without a time and then WITH (replace), or add WITH (placement "
                        "= 'drop') to restore it without any placement.");
 out:
-    buf_fini(&start);
     return st == ST_NOTFOUND ? ST_OK : st;
+}
+
+static bool parse_policy(const struct catalog *c, const struct table *t, struct policy *out)
+{
+    struct place whose;
+    const char *text = place_policy(c, &(struct place){.table = t}, &whose);
+
+    return text != NULL && place_rows(c, t) == NULL &&
+           policy_parse(bytes_str(text), out, NULL) == ST_OK && out->residency.n > 0;
+}
+
+static bool stays_inside(const struct catalog *c, const struct table *t, const struct catalog *now,
+                         const struct table *host)
+{
+    struct policy own, of_host;
+
+    return !place_has_residency(c, t) || same_policies(c, t, now, host) ||
+           (parse_policy(c, t, &own) && parse_policy(now, host, &of_host) &&
+            policy_list_within(&of_host.residency, &own.residency));
+}
+
+/* The rows of `t` go among the keys of today's `host`. If that is not the table in whose keys they
+ * were, it must keep them inside the last residency that this one is known to have had. */
+static enum status check_host(struct residency_check *r, const struct table *t,
+                              const struct table *host, struct err *err)
+{
+    const struct restore_check *c = r->c;
+    const struct catalog *last = c->then->catalog;
+    const struct table *root = place_root(last, t);
+    enum status st = ST_NOTFOUND;
+
+    host = place_root(c->now, host);
+    if (c->request->same_cluster) {
+        if (restore_origin(c->now, host->id) == restore_origin(last, root->id))
+            return ST_OK;
+        if (catalog_table_by_id(r->all, root->id) != NULL)
+            last = r->all;
+        else
+            st = load_before_drop(r, root, err);
+    }
+    if (st != ST_OK && st != ST_NOTFOUND)
+        return st;
+    if (st == ST_OK && r->before_drop != NULL &&
+        catalog_table_by_id(r->before_drop, root->id) != NULL)
+        last = r->before_drop;
+    if (stays_inside(last, catalog_table_by_id(last, root->id), c->now, host))
+        return ST_OK;
+    (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                  "the rows of table \"%s\" could leave their residency", t->name);
+    (void)err_detail(err, "They would get the placement of today's table \"%s\".", host->name);
+    return err_hint(err, "Give that table the residency first, or restore a copy with AS.");
+}
+
+/* Returns the existing table in which the restored one will be interleaved, or NULL. */
+static const struct table *outside_parent(const struct restore_check *c, const struct table *t)
+{
+    if (c->request->inert || c->request->drop_foreign_keys)
+        return NULL;
+    for (const struct constraint *k = t->constraints; k < t->constraints + t->n_constraints; k++) {
+        const struct object *parent =
+            k->foreign != NULL && k->foreign->interleaved
+                ? catalog_object_by_id(c->then->catalog, k->foreign->parent)
+                : NULL;
+
+        if (parent == NULL || restore_includes(c->request, c->then->catalog, parent) ||
+            restore_skips(c->request, parent->id))
+            continue;
+        parent = check_counterpart(c, parent);
+        return parent != NULL ? parent->table : NULL;
+    }
+    return NULL;
 }
 
 static enum status check_table(struct residency_check *r, const struct object *o, struct err *err)
 {
     const struct catalog *then = r->c->then->catalog;
     const struct table *now = catalog_table_by_id(r->all, o->id);
+    const struct table *host = outside_parent(r->c, o->table);
     const struct object *successor;
+    enum status st = host != NULL ? check_host(r, o->table, host, err) : ST_OK;
     size_t at = 0;
 
+    if (st != ST_OK || !r->c->request->same_cluster)
+        return st;
     if (now != NULL)
         return could_leave(r, o->table, r->all, now) ? refuse_copy(now, err) : ST_OK;
     /* The tables of a restored database have no successors in the session's own. */
@@ -105,7 +191,7 @@ static enum status check_table(struct residency_check *r, const struct object *o
             could_leave(r, o->table, r->c->now, successor->table))
             return refuse_copy(successor->table, err);
     }
-    return r->has_notes ? check_dropped(r, o->table, err) : ST_OK;
+    return check_dropped(r, o->table, err);
 }
 
 static void found_note(void *has_notes, const struct wanted_range *part)
@@ -120,17 +206,23 @@ enum status check_residencies(const struct restore_check *c, struct err *err)
     const struct txn_options opts = {.mode = TXN_READ_ONLY,
                                      .deadline_mono_ns = c->how->deadline_mono_ns,
                                      .cancel = c->how->cancel};
+    const bool replaces = c->request->kind == RESTORE_REPLACE;
     struct residency_check r = {.c = c};
     enum status st;
 
-    if (!c->request->same_cluster || c->request->drop_placement ||
-        c->request->kind == RESTORE_REPLACE)
+    if (c->request->drop_placement)
         return ST_OK;
     r.all = catalog_of_database((struct catalog *)(uintptr_t)c->now, 0);
     TRY(txn_begin(c->space, &opts, &r.txn, err));
     TRY(left_each(r.txn, c->then->mem, found_note, &r.has_notes, err));
+    for (size_t i = 0; replaces && i < c->request->n_tables; i++) {
+        const struct restore_table *t = &c->request->tables[i];
+
+        TRY(check_host(&r, catalog_table_by_id(then, t->source),
+                       catalog_table_by_id(c->now, t->current), err));
+    }
     for (const struct object *o = then->objects; o < then->objects + then->n_objects; o++) {
-        if (o->table != NULL && restore_includes(c->request, then, o))
+        if (!replaces && o->table != NULL && restore_includes(c->request, then, o))
             TRY(check_table(&r, o, err));
     }
 out:
