@@ -81,7 +81,7 @@ static void put_is_due(struct buf *out, const struct table *t)
 /* A comparison would read a bare literal as an anonymous record, or as an oid. */
 static bool needs_type(enum sql_type t)
 {
-    return type_is_composite(t) || (t >= TYPE_REGCLASS && t <= TYPE_REGROLE) || t == TYPE_REGCONFIG;
+    return type_is_record(t) || (t >= TYPE_REGCLASS && t <= TYPE_REGROLE) || t == TYPE_REGCONFIG;
 }
 
 /* The names of types and other objects may be ambiguous, or closed to the table's owner. So objects
