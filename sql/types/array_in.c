@@ -6,8 +6,6 @@
 #include "sql/types/array_text.h"
 #include "sql/types/cast.h"
 
-enum { WORK_PER_ITEM = 256 }; /* some items take a lookup of a time zone or in the catalog */
-
 /* The text is read twice: first its shape, so that a malformed array is that whatever its items are. */
 struct reader {
     const struct type_input *in;
@@ -106,7 +104,7 @@ static enum status read_item(struct reader *r)
                                &item, r->err));
     array_put(&r->items, &item);
     if (r->in->env != NULL)
-        TRY(limit_count(r->in->env, WORK_PER_ITEM + r->items.len - before, r->err));
+        TRY(limit_count(r->in->env, r->items.len - before, r->err));
     array_release_items(r->in->mem, &r->mark);
 out:
     return st;

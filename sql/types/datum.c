@@ -255,8 +255,11 @@ enum status datum_input_typmod(enum sql_type t, int32_t typmod, struct bytes tex
                                const struct func_env *env, struct arena *mem, struct datum *out,
                                struct err *err)
 {
+    enum { WORK_PER_VALUE = 256 }; /* some take a lookup of a time zone, or in the catalog */
     struct reading r = {{text, typmod, env, mem}, {.type = t}, err};
 
+    if (env != NULL && limit_count(env, WORK_PER_VALUE, err) != ST_OK)
+        return ST_REJECT;
     return read_guarded(read_text, &r, out);
 }
 
