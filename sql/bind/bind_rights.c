@@ -225,6 +225,31 @@ static bool has_column(const struct table *t, uint32_t id)
     return false;
 }
 
+static bool filters_reads(const struct catalog *c, const struct row_policy *p, uint32_t role)
+{
+    return (p->command == POLICY_FOR_ALL || p->command == POLICY_FOR_SELECT) && p->using != NULL &&
+           row_policy_is_for(c, p, role);
+}
+
+static bool is_filtered_by_clock(const struct bind_rights *whose, const struct object *table)
+{
+    const struct row_policies all = row_policies_of(whose->catalog, table->id);
+
+    for (size_t i = 0; i < all.n; i++) {
+        const struct row_policy *p = all.items[i]->policy;
+
+        if (filters_reads(whose->catalog, p, whose->role) && sql_may_read_clock(p->using->sql))
+            return row_security_applies(whose->catalog, whose->role, table);
+    }
+    return false;
+}
+
+static bool view_read_otherwise(const struct bind_access *a, const struct object *now)
+{
+    return view_showed_more(a->object->view, now->view) ||
+           !sql_shows_same_names(a->whose->bound, a->whose->catalog, a->object->view->sql);
+}
+
 /* Rights of today may have been given because it has ceased to show something: a view was replaced, rows were written anew, a column was dropped. */
 static bool showed_more(const struct bind_access *a, const struct object *now)
 {
@@ -232,8 +257,9 @@ static bool showed_more(const struct bind_access *a, const struct object *now)
 
     if (then->table == NULL)
         return then->view != NULL &&
-               (view_showed_more(then->view, now->view) ||
-                !sql_shows_same_names(a->whose->bound, a->whose->catalog, then->view->sql));
+               (view_read_otherwise(a, now) || sql_may_read_clock(then->view->sql));
+    if (is_filtered_by_clock(a->whose, now))
+        return true;
     for (size_t i = 0; i < n_uses(a); i++) {
         struct column_use use = use_of(a, i);
 
@@ -288,12 +314,6 @@ static bool past_showed_more(const struct binder *b)
     }
     below = changes_below_calls(b);
     return below.code || below.rows;
-}
-
-static bool filters_reads(const struct catalog *c, const struct row_policy *p, uint32_t role)
-{
-    return (p->command == POLICY_FOR_ALL || p->command == POLICY_FOR_SELECT) && p->using != NULL &&
-           row_policy_is_for(c, p, role);
 }
 
 /* Does each policy of this kind that filters the role's reads in `a` do the same in `b`? */
@@ -422,6 +442,20 @@ static enum status check_past_functions(const struct binder *b, const struct obj
                    table->name);
 }
 
+/* RS2: nor must a view's old query. */
+static enum status check_past_view(const struct bind_access *a, const struct object *table,
+                                   struct err *err)
+{
+    const struct object *now = today(a->whose, a->object);
+
+    if (a->object->view == NULL || now == a->object ||
+        (now != NULL && !view_read_otherwise(a, now)))
+        return ST_OK;
+    return err_set(err, ST_REJECT, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                   "cannot apply the policies of table \"%s\" to a time before view \"%s\" changed",
+                   table->name, a->object->name);
+}
+
 /* For the accesses that were noted after `end`. */
 static enum status secure_accesses(struct binder *b, const struct bind_access *end,
                                    const struct policy_chain *chain, struct err *err)
@@ -438,8 +472,10 @@ static enum status secure_accesses(struct binder *b, const struct bind_access *e
                                        rights_of(a)};
 
         TRY(bind_policies(b, &use, err));
-        for (const struct bind_access *sub = b->accesses; sub != before; sub = sub->next)
+        for (const struct bind_access *sub = b->accesses; sub != before; sub = sub->next) {
             TRY(bind_policy_check_read(&use, sub->rte, err));
+            TRY(check_past_view(sub, a->object, err));
+        }
         TRY(check_past_functions(b, a->object, err));
         if (b->accesses == before)
             continue;

@@ -14,6 +14,7 @@
 #include "sql/catalog/compatible.h"
 #include "sql/catalog/lost_rows.h"
 #include "sql/catalog/roles.h"
+#include "sql/parse/find_word.h"
 
 struct search {
     const struct catalog *then, *now;
@@ -124,6 +125,30 @@ bool view_showed_more(const struct view_def *then, const struct view_def *now)
     return strcmp(then->sql, now->sql) != 0 || (now->barrier && !then->barrier);
 }
 
+bool sql_may_read_clock(const char *sql)
+{
+    static const char *const words[] = {"now",
+                                        "today",
+                                        "yesterday",
+                                        "tomorrow",
+                                        "age",
+                                        "timeofday",
+                                        "current_date",
+                                        "current_time",
+                                        "current_timestamp",
+                                        "localtime",
+                                        "localtimestamp",
+                                        "transaction_timestamp",
+                                        "statement_timestamp",
+                                        "clock_timestamp"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (sql_text_has_word(sql, words[i], strcmp(words[i], "age") == 0 ? "(" : NULL))
+            return true;
+    }
+    return sql_text_escapes_names(sql);
+}
+
 static bool same_code(const struct object *then, const struct object *now)
 {
     if (then->function != NULL)
@@ -207,8 +232,10 @@ static void visit(struct search *s, const struct object *o)
         s->found.code |= !values_read_alike(s->then, s->now, object_type(o), 0);
     if (o->domain != NULL)
         s->found.code |= !values_read_alike(s->then, s->now, o->domain->base, o->id);
-    if (sql_of(o) != NULL)
+    if (sql_of(o) != NULL) {
         s->found.code |= !sql_shows_same_names(s->then, s->now, sql_of(o));
+        s->found.rows |= sql_may_read_clock(sql_of(o));
+    }
     if (o->function != NULL && o->function->aggregate == NULL && o->function->form == BODY_STRING)
         read_body(s, o);
     refs = refs_of(s->then, o);

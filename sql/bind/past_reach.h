@@ -12,7 +12,7 @@
 
 struct past_changes {
     bool code; /* a function, view or label was changed, or a name may mean another object */
-    bool rows; /* a table has lost a column or rows */
+    bool rows; /* a table has lost a column or rows, or the code reads the clock */
 };
 
 struct past_call {
@@ -32,5 +32,8 @@ struct past_changes past_reach_changes(const struct past_reach *reach, struct ar
 
 /* Returns whether the view's query was replaced, or it has become a security barrier. */
 bool view_showed_more(const struct view_def *then, const struct view_def *now);
+/* Errs towards yes. A past read has the clock of its time, so a condition on it shows rows that
+ * have run out since. */
+bool sql_may_read_clock(const char *sql);
 
 #endif
