@@ -51,6 +51,15 @@ enum status planning_open_source(struct planning *p, struct err *err) MRD_CHECKE
 enum status planning_missing_at_source(const struct planning *p, const char *sqlstate,
                                        const char *kind, const char *name, struct err *err);
 
+/* table_restore_branch.c */
+
+/* Warns if the open source may hold a state that is no part of this cluster's past. `written` is
+ * the request as the statement has it. */
+enum status planning_warn_of_branch(struct planning *p, const struct restore_spec *written,
+                                    struct err *err) MRD_CHECKED;
+/* The source is this cluster's own, from before it was restored from the cluster `former`. */
+void planning_warn_of_rejoin(struct planning *p, const char *former);
+
 /* table_restore_statement.c */
 void planning_make_trial(struct restore_spec *r);
 /* Checks the request, and waits for its job. */

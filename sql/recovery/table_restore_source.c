@@ -4,7 +4,6 @@
 #include "placement/upgrade/cluster_rows.h"
 #include "recovery/backup/backups.h"
 #include "recovery/format/database_folder.h"
-#include "recovery/format/fence.h"
 #include "recovery/format/listing.h"
 #include "sql/catalog/cluster_mode.h"
 #include "sql/catalog/database_ancestry.h"
@@ -12,7 +11,6 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/cluster_restore/cluster_restore.h"
-#include "sql/recovery/cluster_restore/switch_back.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/history_search.h"
 #include "sql/recovery/restore/rights.h"
@@ -457,41 +455,6 @@ static enum status open_former(struct planning *p, const char *former, tstamp ts
     return st;
 }
 
-static void warn_of_abandoned_branch(struct planning *p, const char *former)
-{
-    if (former != NULL && !cluster_mode_is_loading(catalog_mode(p->source->all).kind))
-        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
-                       "this cluster has since been restored from cluster %s; if that was the "
-                       "primary at that time, clients saw other rows",
-                       former);
-}
-
-/* A statement that names a cluster gets its backups even if another one was the primary then. */
-static enum status warn_of_takeover(struct planning *p, struct err *err)
-{
-    const tstamp ts = p->source->ts;
-    char time[BACKUP_TIME_TEXT];
-    struct backup_folder folder;
-    struct backup_fence fence;
-    struct switch_back back;
-    struct err ignored;
-    enum status st;
-
-    TRY(backups_own_folder(p->s->db->opts.backups, p->request.destination, p->how.cancel, &p->mem,
-                           &folder, err));
-    folder.cluster_id = database_folder_cluster(p->request.cluster_id, &p->mem);
-    if (backup_fence_read(&folder, &p->mem, &fence, &ignored) == ST_OK && !fence.lacks_signature &&
-        fence.restored_to != 0 && ts > fence.restored_to)
-        back = (struct switch_back){.successor = fence.successor, .restored_to = fence.restored_to};
-    else if (!switch_back_abandons(&folder, ts, &p->mem, &back))
-        return ST_OK;
-    session_notice(p->s, SQLSTATE_WARNING, "WARNING",
-                   "cluster \"%s\" took over from the source of this backup as of %s",
-                   back.successor, backup_time_text(back.restored_to, time));
-out:
-    return st;
-}
-
 /* `folder` was chosen for a backup that may be later than `limit`. Up to there, the folder of the
  * other kind, the cluster's or the database's, may have a newer time than *io. */
 static enum status raise_to_other_folder(struct planning *p, struct backup_folder folder,
@@ -568,7 +531,7 @@ static enum status open_any_backups(struct planning *p, struct err *err)
     }
     TRY(open_former(p, own.source, ts, since, &choice, err));
     if (opened == ST_OK && choice == FORMER_LACKS_TIME)
-        warn_of_abandoned_branch(p, own.source);
+        planning_warn_of_rejoin(p, own.source);
     st = choice == FORMER_IS_TAKEN ? ST_OK : opened;
 out:
     return st;
@@ -737,7 +700,6 @@ enum status planning_open_source(struct planning *p, struct err *err)
     struct restore_spec *r = &p->request;
     const bool is_newest = r->ts == BACKUP_NEWEST, names_cluster = r->cluster_id != NULL;
     const struct restore_spec written = *r;
-    struct restore_status former;
     enum status st;
 
     if (p->t->from_history) {
@@ -746,8 +708,6 @@ enum status planning_open_source(struct planning *p, struct err *err)
         if (r->ts == 0)
             TRY(find_time_of_drop(p, err));
         TRY(table_restore_open_source(p->s->db, r, &p->how, &p->source, err));
-        TRY(find_former_cluster(p, &former, err));
-        warn_of_abandoned_branch(p, former.source);
     } else if (is_newest) {
         TRY(open_newest_backups(p, err));
     } else if (names_cluster) {
@@ -757,15 +717,10 @@ enum status planning_open_source(struct planning *p, struct err *err)
     }
     if (!p->t->from_history)
         TRY(prefer_own_database(p, &written, err));
-    if (names_cluster && !r->latest && !p->t->from_history)
-        TRY(warn_of_takeover(p, err));
+    TRY(planning_warn_of_branch(p, &written, err));
     if (is_newest && p->doubt.reach > p->source->ts)
         session_notice(p->s, SQLSTATE_WARNING, "WARNING", "a newer backup is passed over: %s",
                        p->doubt.text);
-    if (!r->same_cluster && !names_cluster && r->kind == RESTORE_REPLACE)
-        session_notice(p->s, SQLSTATE_WARNING, "WARNING",
-                       "the rows come from the backups of another cluster, %s",
-                       database_folder_cluster(r->cluster_id, &p->mem));
     r->ts = p->as_of = p->source->ts;
     r->source_database = database_at(p, p->source->all, r->ts);
     if (r->source_database == 0)
