@@ -25,6 +25,8 @@ struct planning {
     struct restore_source *source;
     struct folder_doubt doubt; /* of the last search for its folder */
     struct catalog *then;      /* the source's catalog of the database; a reference */
+    /* A partition whose rows a replaced default partition may have held; or NULL. */
+    const char *later_partition;
     const char *tried;     /* the database that VERIFY BACKUP tries, for its warnings; or NULL */
     const char **warnings; /* that the client has got */
     size_t n_warnings;

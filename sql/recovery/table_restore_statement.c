@@ -283,6 +283,17 @@ static void add_later_partitions(struct planning *p, const struct table *parent)
     }
 }
 
+/* Only the rows can tell whether such a partition is in the way, so it is not refused here. */
+static void note_later_partition(struct planning *p, const struct table *parent)
+{
+    for (size_t i = 0; i < parent->partitioning->n; i++) {
+        const uint32_t id = parent->partitioning->items[i].table;
+
+        if (!restore_replaces(&p->request, id))
+            p->later_partition = names_show_full(p->now, catalog_object_by_id(p->now, id), &p->mem);
+    }
+}
+
 /* Each partition gets its own rows back. */
 static enum status add_replaced_partitions(struct planning *p, struct restore_table ids,
                                            struct err *err)
@@ -311,6 +322,8 @@ static enum status add_replaced_partitions(struct planning *p, struct restore_ta
         if (!restore_spec_has(r, part->id))
             r->tables[r->n_tables++] = (struct restore_table){part->id, current->id};
     }
+    if (partitioning_default(was->partitioning) != NULL)
+        note_later_partition(p, is);
     add_later_partitions(p, is);
     return cluster_require(p->s->db->opts.space, FEATURE_SELECTIVE_RECOVERY, &p->how, err);
 }
@@ -726,7 +739,14 @@ enum status table_restore_statement(struct session *s, const struct backup_stmt 
     TRY(create_job(&p, &job, err));
     restore_source_close(p.source); /* the job has its own */
     p.source = NULL;
-    TRY(await_job(&p, job, &n_rows, err));
+    st = await_job(&p, job, &n_rows, err);
+    if (st == ST_REJECT && p.later_partition != NULL &&
+        strcmp(err->sqlstate, SQLSTATE_CHECK_VIOLATION) == 0)
+        (void)err_hint(err,
+                       "If the default partition had rows that belong in a newer partition such "
+                       "as %s, detach that one first.",
+                       p.later_partition);
+    TRY(st);
     send_result(&p, job, n_tables, n_rows, out);
 out:
     catalog_unref(p.then);
