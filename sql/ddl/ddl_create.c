@@ -418,6 +418,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
                          const struct table *parent, struct err *err)
 {
     enum status st = ST_OK;
+    bool is_empty;
 
     b->gets_partition_key = s->partition_by != NULL;
     if (parent != NULL)
@@ -428,6 +429,10 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
         if (i < s->n_columns)
             TRY(ddl_add_column(b, &s->columns[i], err));
     }
+    /* A check finds tableoid by way of a column, so a table needs one by now. */
+    is_empty = b->t->n_columns == 0 && parent == NULL && s->partition_by == NULL;
+    if (is_empty)
+        ddl_add_row_id(b);
     for (size_t i = 0; i < s->n_columns; i++)
         TRY(ddl_add_values(b, &s->columns[i], err));
     for (size_t i = 0; i < s->n_columns; i++)
@@ -450,7 +455,7 @@ static enum status build(struct building *b, const struct create_table_stmt *s,
         TRY(ddl_inherit(b, parent, 0, err));
     if (s->interleave != NULL)
         TRY(ddl_interleave(b, s, err));
-    if (!b->has_pk)
+    if (!b->has_pk && !is_empty)
         ddl_add_row_id(b);
     TRY(ddl_lay_out_indexes(b, err));
     for (size_t i = 0; i < b->t->n_indexes; i++)
