@@ -108,14 +108,23 @@ static bool parse_policy(const struct catalog *c, const struct table *t, struct 
            policy_parse(bytes_str(text), out, NULL) == ST_OK && out->residency.n > 0;
 }
 
+static const char *first_key_column(const struct table *t)
+{
+    return t->columns[t->indexes[0].parts[0].column].name;
+}
+
 static bool stays_inside(const struct catalog *c, const struct table *t, const struct catalog *now,
                          const struct table *host)
 {
     struct policy own, of_host;
 
-    return !place_has_residency(c, t) || same_policies(c, t, now, host) ||
-           (parse_policy(c, t, &own) && parse_policy(now, host, &of_host) &&
-            policy_list_within(&of_host.residency, &own.residency));
+    if (!place_has_residency(c, t))
+        return true;
+    /* The columns of a table that was created anew are matched by name. */
+    if (same_policies(c, t, now, host))
+        return place_rows(c, t) == NULL || same_text(first_key_column(t), first_key_column(host));
+    return parse_policy(c, t, &own) && parse_policy(now, host, &of_host) &&
+           policy_list_within(&of_host.residency, &own.residency);
 }
 
 /* The rows of `t` go among the keys of today's `host`. If that is not the table in whose keys they
