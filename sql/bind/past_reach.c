@@ -210,9 +210,23 @@ static void read_body(struct search *s, const struct object *o)
         add_words(s, f->settings[i].value);
 }
 
-static const char *sql_of(const struct object *o)
+static void read_text(struct search *s, const char *sql)
 {
-    return o->function != NULL ? o->function->body.sql : o->view != NULL ? o->view->sql : NULL;
+    s->found.code |= sql != NULL && !sql_shows_same_names(s->then, s->now, sql);
+    s->found.rows |= sql != NULL && sql_may_read_clock(sql);
+}
+
+static void read_texts(struct search *s, const struct object *o)
+{
+    if (o->view != NULL)
+        read_text(s, o->view->sql);
+    for (size_t i = 0; o->domain != NULL && i < o->domain->n_checks; i++)
+        read_text(s, o->domain->checks[i].sql);
+    if (o->function == NULL)
+        return;
+    read_text(s, o->function->body.sql);
+    for (size_t i = 0; i < o->function->n_args; i++)
+        read_text(s, o->function->args[i].default_sql);
 }
 
 static void visit(struct search *s, const struct object *o)
@@ -232,10 +246,7 @@ static void visit(struct search *s, const struct object *o)
         s->found.code |= !values_read_alike(s->then, s->now, object_type(o), 0);
     if (o->domain != NULL)
         s->found.code |= !values_read_alike(s->then, s->now, o->domain->base, o->id);
-    if (sql_of(o) != NULL) {
-        s->found.code |= !sql_shows_same_names(s->then, s->now, sql_of(o));
-        s->found.rows |= sql_may_read_clock(sql_of(o));
-    }
+    read_texts(s, o);
     if (o->function != NULL && o->function->aggregate == NULL && o->function->form == BODY_STRING)
         read_body(s, o);
     refs = refs_of(s->then, o);
