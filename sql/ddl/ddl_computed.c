@@ -3,6 +3,10 @@
  * and indexes with the same expression share one. So an index knows nothing but columns.
  */
 #include "sql/ddl/ddl_computed.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
 #include "placement/upgrade/cluster_rows.h"
 #include "sql/bind/declared.h"
 #include "sql/bind/kept.h"
@@ -34,13 +38,41 @@ static struct column *own_column(struct table *t, size_t i)
     return (struct column *)(uintptr_t)&t->columns[i];
 }
 
+static const char *with_final_schemas(struct change *c, const char *text)
+{
+    const struct func_catalog *session = c->env->env != NULL ? c->env->env->catalog : NULL;
+    const char *all, *at;
+    struct buf out = {0};
+
+    if (session == NULL || strstr(text, RESTORE_STAGING_PREFIX) == NULL ||
+        (all = session->setting(session->arg, COMPUTED_FINAL_SCHEMAS)) == NULL)
+        return text;
+    while ((at = strstr(text, RESTORE_STAGING_PREFIX)) != NULL) {
+        const size_t len = strcspn(at, ".") + 1;
+        const char *entry = at[len - 1] == '.' ? strstr(all, arena_strndup(c->mem, at, len)) : NULL;
+        char *colon = NULL;
+        const size_t n = entry != NULL ? strtoul(entry + len, &colon, 10) : 0;
+
+        buf_put(&out, text, (size_t)(at - text));
+        if (entry != NULL && *colon == ':') {
+            buf_put(&out, colon + 1, strnlen(colon + 1, n));
+            text = at + len;
+        } else {
+            buf_put_str(&out, RESTORE_STAGING_PREFIX);
+            text = at + strlen(RESTORE_STAGING_PREFIX);
+        }
+    }
+    buf_put_str(&out, text);
+    return buf_finish(&out, c->mem);
+}
+
 void ddl_name_computed(struct change *c, struct table *t)
 {
     struct pg_text_source source = {c->catalog, c->env->env, c->mem, true};
 
     for (uint16_t i = 0; i < t->n_columns; i++) {
         if (t->columns[i].computed_sql != NULL)
-            own_column(t, i)->name = pg_column_text(&source, t, i);
+            own_column(t, i)->name = with_final_schemas(c, pg_column_text(&source, t, i));
     }
 }
 

@@ -11,4 +11,8 @@ enum status ddl_check_relation_name(const struct change *c, const struct object 
 /* The same for all tables that the change has written, and also for their fields. */
 enum status ddl_check_written_tables(struct change *c, struct err *err) MRD_CHECKED;
 
+/* A restore defines this setting, so that the names of computed columns do not keep its staging
+ * schemas. For each of those it has "SCHEMA.LENGTH:QUALIFIER". */
+#define COMPUTED_FINAL_SCHEMAS "restore.final_schemas"
+
 #endif

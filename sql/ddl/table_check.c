@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "sql/bind/routine.h"
 #include "sql/bind/stored_settings.h"
 #include "sql/catalog/exclusion.h"
 #include "sql/catalog/partition.h"
@@ -17,6 +18,7 @@
 #include "sql/catalog/rules_in_force.h"
 #include "sql/catalog/terms.h"
 #include "sql/ddl/ddl_ask.h"
+#include "sql/ddl/index_settings.h"
 #include "sql/exec/exec_exclusion.h"
 #include "sql/expr/author.h"
 #include "sql/reject.h"
@@ -334,9 +336,11 @@ static enum status digest_row(struct checker *c, const struct index *pk, struct 
 
     (void)pk;
     TRY(decode_row(c, key, value, err));
-    TRY(check_enums(c, err));
-    TRY(check_generated(c, err));
-    TRY(ask_row(&c->ask, c->row, err));
+    if (c->o->row != NULL) { /* else only entries are compared */
+        TRY(check_enums(c, err));
+        TRY(check_generated(c, err));
+        TRY(ask_row(&c->ask, c->row, err));
+    }
     for (size_t i = 1; i < c->t->n_indexes; i++) {
         if (index_is_stale(&c->t->indexes[i]))
             continue;
@@ -735,6 +739,55 @@ out:
     txn_free(c.txn);
     catalog_unref(catalog);
     catalog_unref(all);
+    buf_fini(&c.key);
+    buf_fini(&c.value);
+    arena_fini(&row_mem);
+    arena_fini(&mem);
+    return st;
+}
+
+enum status table_check_entries(const struct table_check_options *opts, struct txn *t,
+                                const struct table *table, uint32_t lender, uint64_t *io_indexes,
+                                struct err *err)
+{
+    struct digest wanted[CATALOG_INDEXES_MAX] = {0};
+    struct arena mem, row_mem;
+    struct checker c = {.o = opts, .t = table, .env = *opts->env, .mem = &row_mem};
+    const struct bind_options bind = {.catalog = opts->known, .env = &c.env, .mem = &mem};
+    const struct guest_request request = {opts->known,    table,  t,
+                                          TXN_READ_WRITE, &c.env, {0, opts->cancel}};
+    struct table_rules *rules = &c.ask.rules;
+    enum status st;
+
+    arena_init(&mem, 0);
+    arena_init(&row_mem, 0);
+    c.owner = roles_owner_of(opts->known, table, NULL);
+    c.owner.lender = lender;
+    c.env.user = &c.owner;
+    c.ask.o = (struct ask_options){.catalog = opts->known, .txn = t, .lock = TXN_LOCK_SHARED};
+    c.row = arena_zalloc(&mem, table->n_columns * sizeof *c.row);
+    c.all = memset(arena_alloc(&mem, table->n_columns), true, table->n_columns);
+    st = bind_computed(&bind, table, 0, &rules->computed, &rules->n_computed, err);
+    if (st != ST_OK || rules_run_statements(rules)) {
+        TRY(guest_open(&opts->guests, &request, &c.ask.guest, err));
+        guest_serve(c.ask.guest, &c.env);
+        index_settings_apply(index_settings_of_table(opts->known, table, "", &mem), &c.env);
+        TRY(bind_computed(&bind, table, 0, &rules->computed, &rules->n_computed, err));
+    }
+    TRY(txn_begin(opts->space, &(struct txn_options){.mode = TXN_READ_ONLY, .cancel = opts->cancel},
+                  &c.txn, err));
+    TRY(visit(&c, &table->indexes[0], digest_row, wanted, err));
+    for (size_t i = 1; i < table->n_indexes; i++) {
+        struct digest found = {0};
+
+        if ((*io_indexes >> i & 1) != 0)
+            TRY(visit(&c, &table->indexes[i], digest_entry, &found, err));
+        if (found.n == wanted[i].n && found.sum == wanted[i].sum)
+            *io_indexes &= ~(UINT64_C(1) << i);
+    }
+out:
+    guest_close(c.ask.guest);
+    txn_free(c.txn);
     buf_fini(&c.key);
     buf_fini(&c.value);
     arena_fini(&row_mem);

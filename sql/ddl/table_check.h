@@ -37,4 +37,11 @@ struct search_path;
 enum status table_check(const struct table_check_options *opts, const struct search_path *path,
                         const struct qual_name *table, struct err *err) MRD_CHECKED;
 
+/* For a table whose rows are committed, but whose names are only those of the open transaction `t`
+ * and its catalog opts->known. Computes the entries as an index build does, for the role `lender`
+ * (sql/bind/load_usage.h). Bit i of *io_indexes stays set if index i has other entries. */
+enum status table_check_entries(const struct table_check_options *opts, struct txn *t,
+                                const struct table *table, uint32_t lender, uint64_t *io_indexes,
+                                struct err *err) MRD_CHECKED;
+
 #endif

@@ -17,6 +17,7 @@
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore_late.h"
+#include "sql/recovery/table_restore_names.h"
 
 enum { ROUNDS = PARTITION_LEVELS_MAX + 1, TURNS = 2 * ROUNDS + 1 }; /* see round_of(), turn_of() */
 
@@ -707,8 +708,10 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
     size_t n;
     const uint32_t *schemas = staging_schemas(run->then, r, &run->mem, &n);
     struct published p = {.run = run};
+    struct computing_tables computing;
     enum status st;
 
+    TRY(restore_list_computing(run, &computing, err));
     TRY(move_objects(run, OBJECT_FUNCTION, err));
     TRY(move_objects(run, OBJECT_VIEW, err));
     TRY(move_objects(run, OBJECT_DOMAIN, err));
@@ -733,6 +736,7 @@ enum status restore_publish_tables(struct restore_run *run, struct err *err)
                         arena_printf(&run->mem, "DROP SCHEMA %s",
                                      staging_schema(run->job, schemas[i], &run->mem)),
                         err));
+    TRY(restore_renew_indexes(run, computing, err));
     TRY(staging_renamed_catalog(run->source->all, r, p.names, p.n_names, &p.then, err));
     if (restore_keeps_names(run))
         TRY(add_remainder(&p, err));

@@ -19,6 +19,7 @@
 #include "sql/recovery/restore/sequences.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/table_restore_late.h"
+#include "sql/recovery/table_restore_names.h"
 #include "sql/recovery/table_restore_pieces.h"
 #include "sql/recovery/table_restore_script.h"
 #include "sql/session/guest_session.h"
@@ -607,6 +608,8 @@ static enum status finish(const struct staged *g, struct err *err)
     struct script_part last = {.g = g, .stage = WITH_NAME, .to = g->script.n};
     enum status st;
 
+    if (run->request.kind == RESTORE_DATABASE && !run->request.trial)
+        run->session->env.database = run->request.new_name; /* see table_restore_names.h */
     TRY(use_bodies(g, BODY_STAGED, err)); /* an earlier attempt may have been about to publish */
     TRY(add_indexes(g, err));
     for (size_t i = 0; i < g->script.n; i++) {
@@ -653,6 +656,7 @@ enum status restore_staged(struct restore_run *run, struct err *err)
         TRY(job_task_transact(run->task, create_staging, run, err));
     }
     TRY(restore_open_session(run, err));
+    TRY(restore_announce_schemas(run, err));
     TRY(script_print(&g, err));
     TRY(run->phase == PHASE_CREATE ? create_objects(&g, err) : script_recall_omitted(run, err));
     if (run->phase <= PHASE_LOAD)

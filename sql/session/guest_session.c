@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "sql/catalog/dump_options.h"
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/expr/author.h"
@@ -85,6 +86,8 @@ static enum status open_guest(const struct guest_factory *f, const struct guest_
 
     TRY(session_open_inside(f->db, &opts, id, &s, err));
     s->who.login = role;
+    if (is_staging_database_name(opts.database) && request->env->database != NULL)
+        s->env.database = request->env->database; /* a restore knows the name that it will get */
     catalog_unref(s->catalog);
     session_use_catalog(s, f->database != 0 ? catalog_ref(c) : catalog_of_database(c, id));
     TRY(settings_set(s->settings, "role", "none", false, false, err));

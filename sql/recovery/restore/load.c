@@ -19,6 +19,7 @@
 #include "sql/catalog/roles.h"
 #include "sql/catalog/row_type.h"
 #include "sql/catalog/rules_in_force.h"
+#include "sql/catalog/table_job.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/index_settings.h"
@@ -259,6 +260,19 @@ static void choose_checks(struct restore_loader *l)
     }
 }
 
+static const char *final_database_name(struct restore_loader *l)
+{
+    struct catalog *all;
+    const char *name;
+
+    if (l->o->request->kind == RESTORE_DATABASE)
+        return l->o->request->new_name;
+    all = catalog_of_database(l->catalog, 0);
+    name = arena_strdup(&l->table_mem, table_job_database(all, l->to));
+    catalog_unref(all);
+    return name;
+}
+
 static enum status use_catalog(struct restore_loader *l, struct catalog *c_take, struct err *err)
 {
     const struct restore_load_options *o = l->o;
@@ -283,6 +297,7 @@ static enum status use_catalog(struct restore_loader *l, struct catalog *c_take,
     l->owner = roles_owner_of(c, l->to, NULL);
     l->owner.lender = restore_lender(o->request);
     l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
+    l->env.database = final_database_name(l);
     l->has_other_rules = catalog_text_rules(c) != catalog_text_rules(o->source->all) &&
                          table_follows_text_rules(&opts, l->to);
     if (l->has_other_rules)
