@@ -135,3 +135,8 @@ struct guest_factory guests_of_session(const struct session *s)
     return (struct guest_factory){s->routines.no_triggers ? open_restoring_guest : open_guest,
                                   close_guest, s->db, s->database};
 }
+
+bool session_awaits_name(const struct session *s, const char *name)
+{
+    return s->env.database != s->database_today && strcmp(name, s->env.database) == 0;
+}

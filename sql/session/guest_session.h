@@ -34,4 +34,7 @@ const char *guest_role_default(const struct session *s, const struct catalog *c,
 /* session_sequence.c: from now on, nextval() and setval() change only what the session sees. */
 void session_feign_sequences(struct session *s);
 
+/* Returns whether the session's database is being restored, and will get this name. */
+bool session_awaits_name(const struct session *s, const char *name);
+
 #endif

@@ -12,6 +12,7 @@
 #include "sql/limits.h"
 #include "sql/parse/parse.h"
 #include "sql/services/quota/relation_size.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/session_cache.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
@@ -250,6 +251,8 @@ static enum status find_database(const struct session *s, const struct catalog *
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)of->name.len, (const char *)of->name.ptr);
     *out = strcmp(name, "postgres") == 0 ? CATALOG_THE_DATABASE : catalog_database(all, name);
+    if (session_awaits_name(s, name))
+        *out = s->database;
     if (*out == 0 && s->catalog != NULL && catalog_database(s->catalog, name) != 0)
         return ST_NOTFOUND; /* it was dropped after pg_database was read */
     return *out != 0 ? ST_OK

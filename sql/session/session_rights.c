@@ -7,6 +7,7 @@
 #include "sql/catalog/policy.h"
 #include "sql/catalog/rights.h"
 #include "sql/reject.h"
+#include "sql/session/guest_session.h"
 #include "sql/session/session_int.h"
 #include "sql/sysviews/virtual_pg.h"
 
@@ -162,6 +163,8 @@ static enum status find_database(const struct session *s, const char *name, stru
         return ST_OK;
     if (catalog_database(s->catalog, name) != 0) /* it was dropped after pg_database was read */
         return ST_NOTFOUND;
+    if (session_awaits_name(s, name))
+        return ST_OK;
     return err_set(err, ST_REJECT, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
                    name);
 }
