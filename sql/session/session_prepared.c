@@ -494,6 +494,17 @@ static enum status make_columns(struct prepared *p, struct err *err)
     return ST_OK;
 }
 
+static struct column_desc *copy_columns(const struct column_desc *from, size_t n, struct arena *mem)
+{
+    struct column_desc *copy = arena_zalloc(mem, (n + 1) * sizeof *copy);
+
+    for (size_t i = 0; i < n; i++) {
+        copy[i] = from[i];
+        copy[i].name = arena_strdup(mem, from[i].name);
+    }
+    return copy;
+}
+
 /* Other statistics ask for another plan, but not while a portal reads on with this one. */
 static bool is_outdated(const struct session *s, const struct prepared *p)
 {
@@ -545,9 +556,8 @@ static void choose_checks(const struct session *s, const struct prepared *p,
     io->loading = p->needs_no_rights && !routine_bodies_are_checked(&s->env);
 }
 
-/* values NULL: a generic plan. */
-static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
-                             const struct datum *values, struct err *err)
+static enum status replace_plan(struct session *s, struct prepared *p, struct catalog *catalog,
+                                const struct datum *values, struct err *err)
 {
     struct bind_params params = {
         .types = p->types, .n = p->n_params, .declared = p->declared, .variables = p->variables};
@@ -618,6 +628,26 @@ out:
     time_span_end(planning, TIME_PLANNING);
     /* An error may say anything, and a PL/pgSQL function may use anything. */
     p->uses.all |= st != ST_OK || p->bound.calls_interpreted;
+    return st;
+}
+
+/* values NULL: a generic plan. A client may ask for the columns also after this has failed. */
+static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
+                             const struct datum *values, struct err *err)
+{
+    const struct column_desc *described = NULL;
+    struct arena mem;
+    enum status st;
+
+    arena_init(&mem, 0);
+    if (p->name != NULL && p->cols != NULL)
+        described = copy_columns(p->cols, p->n_cols, &mem);
+    p->cols = NULL;
+    p->tables = (struct plan_tables){0};
+    st = replace_plan(s, p, catalog, values, err);
+    if (p->cols == NULL && described != NULL)
+        p->cols = copy_columns(described, p->n_cols, &p->plan_mem);
+    arena_fini(&mem);
     return st;
 }
 
