@@ -1,6 +1,7 @@
 /* A restored table gets the policies of then, which must not take its rows out of a residency that
  * they were given later. Rows that go into an existing table get its policies instead. */
 #include "base/text.h"
+#include "sql/catalog/compatible.h"
 #include "sql/catalog/left.h"
 #include "sql/catalog/placement.h"
 #include "sql/catalog/row.h"
@@ -108,22 +109,30 @@ static bool parse_policy(const struct catalog *c, const struct table *t, struct 
            policy_parse(bytes_str(text), out, NULL) == ST_OK && out->residency.n > 0;
 }
 
-static const char *first_key_column(const struct table *t)
+/* Does the column by which `host` places rows get the values of the one by which `t` did? Those of
+ * a table that was created anew are matched by their names at the source. */
+static bool places_by_same_column(const struct table *at_source, const struct table *t,
+                                  const struct table *host)
 {
-    return t->columns[t->indexes[0].parts[0].column].name;
+    const struct column *was =
+        table_find_column(at_source, t->columns[t->indexes[0].parts[0].column].id);
+    const struct column *is = &host->columns[host->indexes[0].parts[0].column];
+
+    return was != NULL && same_text(was->name, is->name) &&
+           same_text(was->generated_sql, is->generated_sql);
 }
 
-static bool stays_inside(const struct catalog *c, const struct table *t, const struct catalog *now,
-                         const struct table *host)
+static bool stays_inside(const struct restore_check *c, const struct table *at_source,
+                         const struct catalog *last, const struct table *host)
 {
+    const struct table *t = catalog_table_by_id(last, at_source->id);
     struct policy own, of_host;
 
-    if (!place_has_residency(c, t))
+    if (!place_has_residency(last, t))
         return true;
-    /* The columns of a table that was created anew are matched by name. */
-    if (same_policies(c, t, now, host))
-        return place_rows(c, t) == NULL || same_text(first_key_column(t), first_key_column(host));
-    return parse_policy(c, t, &own) && parse_policy(now, host, &of_host) &&
+    if (same_policies(last, t, c->now, host))
+        return place_rows(last, t) == NULL || places_by_same_column(at_source, t, host);
+    return parse_policy(last, t, &own) && parse_policy(c->now, host, &of_host) &&
            policy_list_within(&of_host.residency, &own.residency);
 }
 
@@ -151,7 +160,7 @@ static enum status check_host(struct residency_check *r, const struct table *t,
     if (st == ST_OK && r->before_drop != NULL &&
         catalog_table_by_id(r->before_drop, root->id) != NULL)
         last = r->before_drop;
-    if (stays_inside(last, catalog_table_by_id(last, root->id), c->now, host))
+    if (stays_inside(c, root, last, host))
         return ST_OK;
     (void)err_set(err, ST_REJECT, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                   "the rows of table \"%s\" could leave their residency", t->name);
