@@ -328,6 +328,12 @@ out:
     return st;
 }
 
+static enum status refuse_other_columns(struct err *err)
+{
+    return err_set_for(err, REASON_RESULT_TYPE_CHANGED, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                       "cached plan must not change result type");
+}
+
 /* A client that was told of the columns must not get others. */
 static enum status check_columns(const struct prepared *p, struct err *err)
 {
@@ -335,10 +341,7 @@ static enum status check_columns(const struct prepared *p, struct err *err)
 
     for (size_t i = 0; same && p->shown_types != NULL && i < p->n_cols; i++)
         same = p->shown_types[i] == p->cols[i].type;
-    if (same)
-        return ST_OK;
-    return err_set_for(err, REASON_RESULT_TYPE_CHANGED, ST_REJECT, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                       "cached plan must not change result type");
+    return same ? ST_OK : refuse_other_columns(err);
 }
 
 static bool is_being_read(const struct session *s, const struct prepared *p)
@@ -631,22 +634,43 @@ out:
     return st;
 }
 
-/* values NULL: a generic plan. A client may ask for the columns also after this has failed. */
+/* A column may get a new name, but not one by which the client knows another. */
+static bool has_moved_name(const struct column_desc *was, const struct column_desc *is, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < n && strcmp(was[i].name, is[i].name) != 0; k++) {
+            if (strcmp(was[k].name, is[i].name) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* values NULL: a generic plan. If this fails, the columns stay as they were, because a client may
+ * ask for them again. */
 static enum status make_plan(struct session *s, struct prepared *p, struct catalog *catalog,
                              const struct datum *values, struct err *err)
 {
     const struct column_desc *described = NULL;
+    const size_t n_described = p->n_cols;
     struct arena mem;
     enum status st;
 
     arena_init(&mem, 0);
     if (p->name != NULL && p->cols != NULL)
-        described = copy_columns(p->cols, p->n_cols, &mem);
+        described = copy_columns(p->cols, n_described, &mem);
     p->cols = NULL;
     p->tables = (struct plan_tables){0};
     st = replace_plan(s, p, catalog, values, err);
-    if (p->cols == NULL && described != NULL)
-        p->cols = copy_columns(described, p->n_cols, &p->plan_mem);
+    if (st == ST_OK && described != NULL && p->shown_types != NULL && n_described == p->n_cols &&
+        has_moved_name(described, p->cols, n_described)) {
+        p->planned = false;
+        st = refuse_other_columns(err);
+    }
+    if (st != ST_OK && described != NULL) {
+        p->cols = copy_columns(described, n_described, &p->plan_mem);
+        p->n_cols = n_described;
+    }
     arena_fini(&mem);
     return st;
 }
