@@ -96,7 +96,9 @@ static enum status refuse_policies(void *session, const struct applied_change *c
                                 dropped, &last, err));
     if (last != NULL)
         TRY(session_refuse_policies(s, catalog_object_by_id(last, table->id), reader, err));
-    if (now != NULL && table_showed_more(table->table, now))
+    /* A running sender may not know yet of the catalog under which the change was made. */
+    if (c->catalog->version > s->who.by->version ||
+        (now != NULL && table_showed_more(table->table, now)))
         st = row_security_refuse(c->catalog, s->env.user->role, table, reader, err);
 out:
     return st;
