@@ -83,8 +83,11 @@ out:
 
 static enum status current_schema(FUNC_ARGS)
 {
+    enum status st = put_schema(env, 0, out);
+
     FUNC_UNUSED;
-    return put_schema(env, 0, out);
+    *out = datum_copy(out, mem); /* the path may change while the value is in use */
+    return st;
 }
 
 static enum status version(FUNC_ARGS)
