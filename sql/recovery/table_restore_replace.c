@@ -145,7 +145,8 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
     struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
     const char *own_path =
-        owner.superuser ? NULL : guest_role_default(s, catalog, owner.role, "search_path");
+        owner.superuser ? NULL
+                        : guest_role_default(s->database, catalog, owner.role, "search_path");
     struct setting_override callers_path;
     struct index_overrides overrides = {0};
     struct prepared p;
@@ -167,6 +168,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     s->feed = &r.feed;
     owner.session = owner.current; /* policies and functions may trust session_user */
     s->who.job_owner = owner.role;
+    session_know_roles(s);
     s->env.user = &owner; /* defaults, checks and indexes are the owner's code */
     restore_enter_index_settings(run, catalog, to->table, &overrides);
     st = session_run_planned(s, &p, NULL, &(struct row_out){no_row, NULL}, NULL, &count, err);
@@ -175,6 +177,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
         settings_end_override(s->settings, &callers_path, false);
     s->env.user = &s->who.shown;
     s->who.job_owner = s->who.shown.stored_author = 0;
+    session_know_roles(s);
     s->feed = NULL;
     if (st == ST_OK)
         st = compare_rows(run, &tables, err);

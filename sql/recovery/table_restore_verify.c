@@ -11,6 +11,7 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/restore/compare.h"
@@ -19,6 +20,7 @@
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
+#include "sql/session/guest_session.h"
 
 enum { SHOWN_BYTES = 400 };
 #define CALL_OF "a call of "
@@ -344,7 +346,18 @@ const char *restore_zone_of_checks(const struct restore_run *run)
                           run->request.time_zone[0] != '\0' ? run->request.time_zone : "UTC");
 }
 
-/* The functions of checks are written for the sessions of their database. */
+static const char *path_of_checks(const struct restore_run *run, const struct table *source)
+{
+    const struct func_user owner = roles_owner_of(run->then, source, NULL);
+    const char *own =
+        guest_role_default(run->request.source_database, run->then, owner.role, "search_path");
+
+    if (owner.superuser)
+        return source_setting(run, "search_path", CATALOG_SCHEMA);
+    return own != NULL ? own : source_setting(run, "search_path", "\"$user\", " CATALOG_SCHEMA);
+}
+
+/* The functions of checks are written for the sessions of their owner. */
 static enum status run_check(struct restore_run *run, const char *staged,
                              const struct table *source, const char *zone,
                              const struct sql_sink *sink, struct err *err)
@@ -354,7 +367,7 @@ static enum status run_check(struct restore_run *run, const char *staged,
     enum status st;
 
     TRY(session_set(s, "TimeZone", zone != NULL ? zone : restore_zone_of_checks(run), err));
-    TRY(session_set(s, "search_path", source_setting(run, "search_path", CATALOG_SCHEMA), err));
+    TRY(session_set(s, "search_path", path_of_checks(run, source), err));
     restore_enter_index_settings(run, run->then, source, &overrides);
     st = session_run(s, arena_printf(&run->mem, "CHECK TABLE %s", staged), sink, err);
     restore_leave_index_settings(run, &overrides);

@@ -186,7 +186,7 @@ static enum status run(struct expiry_session *e, struct buf *sql, struct results
 /* The session has the database's settings, but not those of the role that its triggers run as. */
 static enum status take_owners_default(struct expiry_session *e, const char *name, struct err *err)
 {
-    const char *value = guest_role_default(e->session, e->catalog, e->owner.role, name);
+    const char *value = guest_role_default(e->session->database, e->catalog, e->owner.role, name);
 
     return value != NULL ? session_set(e->session, name, value, err) : ST_OK;
 }
@@ -218,6 +218,7 @@ enum status expiry_open(struct expiry_session *e, struct sql_database *db,
     e->owner.session = e->owner.current;
     e->owner.is_job = true;
     e->session->who.job_owner = e->owner.role;
+    settings_act_as(e->session->settings, e->owner.current);
     e->session->env.user = &e->owner;
     if (!e->owner.superuser)
         tenancy_open_job(&e->session->tenancy, db->quotas, e->session->database);

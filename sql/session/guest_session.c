@@ -26,11 +26,11 @@ enum status guest_guard_path(struct session *s, const struct catalog *c, struct 
     return is_guarded ? settings_start(s->settings, "search_path", CATALOG_SCHEMA, err) : ST_OK;
 }
 
-const char *guest_role_default(const struct session *s, const struct catalog *c, uint32_t role,
+const char *guest_role_default(uint32_t database, const struct catalog *c, uint32_t role,
                                const char *name)
 {
     char here[ROLE_SETTING_PREFIX_MAX], key[ROLE_SETTING_PREFIX_MAX + CATALOG_NAME_MAX];
-    const char *const prefixes[] = {role_setting_prefix(s->database, here), SETTING_PLAIN};
+    const char *const prefixes[] = {role_setting_prefix(database, here), SETTING_PLAIN};
 
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         const struct object *setting;

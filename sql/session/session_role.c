@@ -162,7 +162,10 @@ void session_know_roles(struct session *s)
     s->who.shown.superuser = roles_is_superuser(s->who.by, s->who.shown.role);
     settings_tell_superuser(s->settings, s->who.shown.superuser);
     is_renamed = strcmp(s->who.shown.current, has_role ? role : session) != 0;
-    settings_act_as(s->settings, is_renamed ? s->who.shown.current : NULL);
+    if (s->who.job_owner != 0) /* "$user" is the role whose code runs */
+        settings_act_as(s->settings, name_today(s, s->who.job_owner, s->who.shown.current));
+    else
+        settings_act_as(s->settings, is_renamed ? s->who.shown.current : NULL);
     audit_roles(s, chain);
 }
 

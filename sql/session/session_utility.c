@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/protection.h"
+#include "sql/catalog/roles.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/ddl/ddl.h"
 #include "sql/ddl/ddl_delete.h"
@@ -404,6 +405,22 @@ static enum status do_deallocate(struct session *s, const char *name, struct err
 
 /* Maintenance */
 
+/* The name is the caller's, but in the table's functions "$user" on the path is its owner. */
+static enum status check_as_owner(struct session *s, const struct table_check_options *o,
+                                  struct qual_name name, struct err *err)
+{
+    const struct object *table = names_find(s->catalog, s->env.path, &name);
+    enum status st;
+
+    if (table != NULL && table->table != NULL && !catalog_is_temp(table->id)) {
+        name.schema = table->table->schema_name;
+        settings_act_as(s->settings, roles_owner_of(s->catalog, table->table, NULL).current);
+    }
+    st = table_check(o, s->env.path, &name, err);
+    session_know_roles(s);
+    return st;
+}
+
 /* At a timestamp of its own, in a block too: what the block has written is not looked at. */
 static enum status check_tables(struct session *s, const struct maintenance_stmt *t,
                                 const struct row_out *out, struct err *err)
@@ -421,7 +438,7 @@ static enum status check_tables(struct session *s, const struct maintenance_stmt
 
     for (size_t i = 0; st == ST_OK && i < t->tables.n; i++) {
         o.known = s->catalog;
-        st = table_check(&o, s->env.path, &t->tables.items[i], err);
+        st = check_as_owner(s, &o, t->tables.items[i], err);
     }
     return st;
 }
