@@ -385,6 +385,8 @@ static enum status bind_body(struct body *body, struct routine *r, struct err *e
         TRY(bind_step(body, list.items[r->n_steps], &r->steps[r->n_steps].bound, err));
     if (!r->object->function->returns_void)
         TRY(bind_last(body, r, err));
+    if (r->stored && r->value == NULL)
+        o->shared->styles |= stored_statements_settings(&body->b, r);
     for (size_t i = 0; o->env->executor != NULL && r->value == NULL && i < r->n_steps; i++)
         TRY(o->env->executor->plan(o, &r->steps[i].bound, &r->steps[i].plan, err));
     /* Most are VOLATILE only because nobody said otherwise: an index can be sought with them all the same. */

@@ -255,6 +255,7 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
     struct acting acting;
     const struct func_user *owner = enter_owner(opts, t, &env, &acting);
     const struct zone *zone;
+    const struct text_style *style;
     struct index_env of_index;
     struct row_binder r;
     struct expr *e;
@@ -269,8 +270,10 @@ enum status bind_computed(const struct bind_options *opts, const struct table *t
         if (t->columns[i].computed_sql == NULL)
             continue;
         zone = t->columns[i].zone != NULL ? t->columns[i].zone : opts->env->zone;
-        if (!zone_same(zone, env.zone)) { /* a binder keeps the bodies that it has read */
+        style = index_style_of(t, &t->columns[i]);
+        if (style != env.style || !zone_same(zone, env.zone)) { /* a binder keeps its bodies */
             env.zone = zone;
+            env.style = style;
             row_binder_at(&r, &own, t, slot, CLAUSE_INDEX);
         }
         index_env_enter(&env, &of_index);

@@ -1,5 +1,5 @@
 /* The deep walk: through subqueries into the blocks below. */
-#include "sql/bind/bind.h"
+#include "sql/bind/bind_walk.h"
 
 /* One of the two callbacks is set. */
 struct walk {
@@ -8,6 +8,7 @@ struct walk {
     void *arg;
     unsigned level;
     bool stopped;
+    bool enters_all; /* also the blocks that are not correlated */
 };
 
 static void walk_query(struct walk *w, const struct query *q);
@@ -139,7 +140,7 @@ static void walk_block(struct walk *w, const struct query *q)
 
 static void walk_query(struct walk *w, const struct query *q)
 {
-    if (!q->correlated)
+    if (q == NULL || !(q->correlated || w->enters_all))
         return;
     w->level++;
     walk_block(w, q);
@@ -150,6 +151,14 @@ void query_walk(const struct query *q, void (*fn)(void *arg, const struct bx *e,
                 void *arg)
 {
     struct walk w = {.fn = fn, .arg = arg};
+
+    walk_block(&w, q);
+}
+
+void query_walk_all(const struct query *q,
+                    void (*fn)(void *arg, const struct bx *e, unsigned level), void *arg)
+{
+    struct walk w = {.fn = fn, .arg = arg, .enters_all = true};
 
     walk_block(&w, q);
 }

@@ -8,7 +8,19 @@
 #define MRD_SQL_BIND_INDEX_ENV_H
 
 #include "base/rng.h"
+#include "sql/catalog/catalog.h"
 #include "sql/types/env.h"
+
+/* The default styles. An environment that has this very object passes its zone and styles on to the
+ * functions that run statements, which otherwise take those of their session. */
+extern const struct text_style index_style;
+
+/* Returns the style for a computed column. One without a zone may have entries from an earlier
+ * release, whose statements ran in the writer's styles. */
+static inline const struct text_style *index_style_of(const struct table *t, const struct column *c)
+{
+    return c->zone != NULL && c->id != t->rewrite.converted ? &index_style : NULL;
+}
 
 struct index_env {
     struct rng rng;

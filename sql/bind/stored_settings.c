@@ -1,6 +1,8 @@
 #include "sql/bind/stored_settings.h"
 
 #include "sql/bind/bind_int.h"
+#include "sql/bind/bind_walk.h"
+#include "sql/bind/index_env.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/function.h"
 #include "sql/catalog/partition.h"
@@ -22,8 +24,11 @@ enum {
     READS_FLOAT_DIGITS = 1 << 6,
     READS_BYTEA_OUTPUT = 1 << 7,
     READS_ALL = (1 << 8) - 1,
-    READS_TIME_SETTINGS = READS_FLOAT_DIGITS - 1
+    READS_TIME_SETTINGS = READS_FLOAT_DIGITS - 1,
+    READS_UNKNOWN = 1 << 8 /* it calls an interpreted function */
 };
+
+const struct text_style index_style = {0};
 
 struct search {
     unsigned settings; /* READS_ bits */
@@ -180,6 +185,8 @@ static void add_node(void *arg, const struct bx *e, unsigned level)
 
     (void)level;
     o->found |= settings_of_node(o->b, e);
+    if (e->kind == BX_FUNC && e->func.func->routine != NULL && e->func.func->routine->interpreted)
+        o->found |= READS_UNKNOWN;
 }
 
 unsigned stored_body_settings(struct binder *b, const struct bx *e)
@@ -188,6 +195,17 @@ unsigned stored_body_settings(struct binder *b, const struct bx *e)
 
     bx_walk(e, add_node, &o);
     return o.found;
+}
+
+unsigned stored_statements_settings(struct binder *b, const struct routine *r)
+{
+    struct operands o = {.b = b};
+
+    for (size_t i = 0; i < r->n_steps; i++) {
+        if (r->steps[i].bound.query != NULL)
+            query_walk_all(r->steps[i].bound.query, add_node, &o);
+    }
+    return o.found | (r->result != NULL ? stored_body_settings(b, r->result) : 0);
 }
 
 static bool is_new_routine(struct search *s, const struct routine *r)
@@ -286,8 +304,13 @@ const char *stored_partition_zone(const struct bind_options *opts, const struct 
 
 bool stored_differs_in_query(const struct column *c, const struct bx *e, const struct func_env *env)
 {
-    return stored_differs_in_style(e, env->style) ||
-           (c->zone != NULL && !zone_same(c->zone, env->zone) && stored_reads_zone(e));
+    unsigned differing = env->style != NULL ? settings_of_style(env->style) : 0;
+
+    if (c->zone != NULL && !zone_same(c->zone, env->zone))
+        differing |= READS_ZONE;
+    if (c->zone != NULL && differing != 0)
+        differing |= READS_UNKNOWN;
+    return differing != 0 && bx_visit(e, stop_at_setting, &(struct search){.settings = differing});
 }
 
 static enum walk_step stop_at_routine(void *arg, const struct bx *e, unsigned level)

@@ -12,6 +12,7 @@
 #include "sql/bind/bind.h"
 
 struct binder;
+struct routine;
 
 /* Returns the styles and the zone, if they change the literal's meaning, as bits of routine.styles.
  * Each session reads the literals of a quoted body anew. */
@@ -19,6 +20,8 @@ unsigned stored_literal_settings(enum sql_type type, int32_t typmod, struct byte
                                  const struct func_env *env, struct arena *mem);
 /* Returns the same bits for what the casts and built-in calls of a body may read. */
 unsigned stored_body_settings(struct binder *b, const struct bx *e);
+/* The same for a body that is not one expression, before it is planned. */
+unsigned stored_statements_settings(struct binder *b, const struct routine *r);
 /* Returns whether a new computed column records the zone. That holds for every call of a user's
  * function, so that the entries match the rows whatever its body does. */
 bool stored_needs_zone(const struct bx *e);
@@ -40,7 +43,7 @@ bool stored_differs_in_style(const struct bx *e, const struct text_style *style)
 /* Returns whether the value may depend on TimeZone, DateStyle or IntervalStyle. */
 bool stored_reads_time_settings(const struct bx *e);
 /* Returns whether a generated value may depend on any setting of the session that has written it.
- * Bodies that are not one expression are trusted. */
+ * Interpreted functions are trusted. */
 bool stored_may_depend_on_writer(const struct bx *e);
 /* Returns whether the keys or the condition of the index may differ between the zone of opts->env
  * and UTC, in which jobs compute the columns that have no zone. */

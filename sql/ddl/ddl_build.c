@@ -259,6 +259,7 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     struct chunk k = {.mem = &row_mem,
                       .txn = c->txn,
                       .catalog = c->catalog,
+                      .database = c->env->env != NULL ? c->env->env->database : NULL,
                       .guests = &c->env->guests,
                       .lender = load_lender_for_build(c->catalog, c->env->env, t, c->mem),
                       .limits = {c->env->deadline_mono_ns, c->env->cancel}};
@@ -270,8 +271,6 @@ static enum status fill_in_change(struct change *c, const struct table *t, const
     TRY(index_settings_record(c, t, ix, &settings, err));
     TRY(chunk_init(&k, t, ix, c->env->env != NULL ? c->env->env->zone : NULL, settings, c->mem,
                    err));
-    if (c->env->env != NULL)
-        k.env.database = c->env->env->database;
     /* No job would see temporary rows; no writer waits for the transaction's own; and what rows can refuse must be known before COMMIT. */
     whole = n_max == SIZE_MAX || catalog_is_temp(t->id) || ddl_rows_are_own(c, t) ||
             ddl_rows_may_refuse(t, ix) || k.lender != 0;
@@ -324,12 +323,12 @@ static enum status try_build(struct change *c, struct job_slice *s, struct err *
     const struct index *ix = table_index_by_id(t, b.index_id);
     struct chunk k = {.txn = c->txn,
                       .catalog = c->catalog,
+                      .database = c->env->env->database,
                       .guests = &c->env->guests,
                       .limits = ddl_patience(c->env)};
     enum status st;
 
     TRY(chunk_init(&k, t, ix, NULL, index_settings_of(c->catalog, t, ix, c->mem), c->mem, err));
-    k.env.database = c->env->env->database;
     TRY(dry_run_fill(c, &k, true, err));
     TRY(change_publish(c, &b, err));
 out:
@@ -424,9 +423,9 @@ static enum status fill_chunk(const struct build *b, size_t *out_bytes, struct e
         s->age = LOCK_AGE_OF_JOB;
     TRY(job_begin(s, &k.txn, err));
     k.catalog = catalog;
+    k.database = table_job_database(catalog, table);
     TRY(chunk_init(&k, table, ix, NULL, index_settings_of(catalog, table, ix, s->mem), s->mem,
                    err));
-    k.env.database = table_job_database(catalog, table);
     if (!MUTATED(backfill_unbounded))
         txn_set_schema(k.txn, &lease);
     schema = (struct chunk_schema){b, catalog, k.txn};

@@ -276,7 +276,7 @@ static enum status bind_chunk(struct chunk *k, const struct table *narrow, const
     if (k->guest == NULL)
         return bound;
     guest_serve(k->guest, &k->env);
-    index_settings_apply(index_settings_of_table(k->catalog, k->table, settings, mem), &k->env);
+    index_settings_apply(index_settings_of_table(k->catalog, k->table, settings, mem), k->guest);
     TRY(bind_computed(&opts, narrow, 0, &rules->computed, &rules->n_computed, err));
     if (bound != ST_OK && !rules_run_statements(rules) &&
         !any_index_runs_statements(&opts, k->table))
@@ -301,6 +301,7 @@ enum status chunk_init(struct chunk *k, const struct table *t, const struct inde
                                .user = &k->owner,
                                .executor = &executor,
                                .zone = zone,
+                               .database = k->database,
                                .defers_calls = true};
     func_env_set_time(&k->env, txn_id_of(k->txn).start);
     k->bytes_max = CHUNK_BYTES;

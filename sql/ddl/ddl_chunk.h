@@ -1,5 +1,5 @@
 /*
- * ddl_chunk.h - one transaction of a backfill, for ddl_build.c and ddl_sorted_fill.c.
+ * ddl_chunk.h - one transaction of a backfill, for the files that fill indexes.
  */
 #ifndef MRD_SQL_DDL_CHUNK_H
 #define MRD_SQL_DDL_CHUNK_H
@@ -27,6 +27,7 @@ struct chunk_row {
 struct chunk {
     struct txn *txn;
     const struct catalog *catalog;
+    const char *database; /* its name, as functions see it */
     const struct table *table;
     const struct index *index; /* the primary one: the table is rewritten */
     struct func_env env;       /* for messages, and computed columns */
@@ -52,8 +53,8 @@ struct chunk {
     int64_t until_mono; /* it stops reading rows soon after that; 0: no limit */
 };
 
-/* The caller has set txn, catalog, mem, guests, lender and limits. `settings` is the index's record
- * (index_settings.h). chunk_fini() is due even after a failure. */
+/* The caller has set txn, catalog, database, mem, guests, lender and limits. `settings` is the
+ * index's record (index_settings.h). chunk_fini() is due even after a failure. */
 enum status chunk_init(struct chunk *k, const struct table *t, const struct index *ix,
                        const struct zone *zone, const char *settings, struct arena *mem,
                        struct err *err) MRD_CHECKED;

@@ -10,6 +10,7 @@
 #include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_int.h"
+#include "sql/exec/exec_guest.h"
 #include "sql/parse/find_word.h"
 #include "sql/settings/settings.h"
 
@@ -321,11 +322,15 @@ struct index_settings index_settings_of_table(const struct catalog *c, const str
     return all;
 }
 
-void index_settings_apply(struct index_settings all, const struct func_env *env)
+void index_settings_apply(struct index_settings all, const struct guest *guest)
 {
+    struct func_env env = {0};
     struct err why;
 
+    if (guest == NULL)
+        return;
+    guest_serve(guest, &env);
     for (size_t i = 0; i < all.n; i++) /* if a value is no longer valid, the default stays */
-        (void)env->catalog->set(env->catalog->arg, all.items[i].name, all.items[i].value, false,
-                                &why);
+        (void)env.catalog->set(env.catalog->arg, all.items[i].name, all.items[i].value, false,
+                               &why);
 }

@@ -12,7 +12,7 @@
 #include "sql/catalog/catalog.h"
 
 struct change;
-struct func_env;
+struct guest;
 
 /* A hidden comment on the table, followed by the id of a computed column. It holds a record: for
  * each setting "NAME=LENGTH:VALUE", or "NAME=-" if the session had the database's or none. */
@@ -43,7 +43,7 @@ struct index_settings {
  * Where they disagree, the record `first` wins, and then the oldest expression. */
 struct index_settings index_settings_of_table(const struct catalog *c, const struct table *t,
                                               const char *first, struct arena *mem);
-/* Gives them to the guest session that serves `env`. */
-void index_settings_apply(struct index_settings all, const struct func_env *env);
+/* Gives them to a guest session, which may be NULL. */
+void index_settings_apply(struct index_settings all, const struct guest *guest);
 
 #endif

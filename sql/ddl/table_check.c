@@ -730,6 +730,7 @@ enum status table_check(const struct table_check_options *opts, const struct sea
     ask.txn = c.txn;
     ask.table = c.t;
     TRY(ask_init(&c.ask, &ask, err));
+    index_settings_apply(index_settings_of_table(catalog, c.t, "", &mem), c.ask.guest);
     choose_generated(&c, &mem);
     TRY(check_indexes(&c, err));
     TRY(txn_answer(c.txn, err));
@@ -771,7 +772,7 @@ enum status table_check_entries(const struct table_check_options *opts, struct t
     if (st != ST_OK || rules_run_statements(rules)) {
         TRY(guest_open(&opts->guests, &request, &c.ask.guest, err));
         guest_serve(c.ask.guest, &c.env);
-        index_settings_apply(index_settings_of_table(opts->known, table, "", &mem), &c.env);
+        index_settings_apply(index_settings_of_table(opts->known, table, "", &mem), c.ask.guest);
         TRY(bind_computed(&bind, table, 0, &rules->computed, &rules->n_computed, err));
     }
     TRY(txn_begin(opts->space, &(struct txn_options){.mode = TXN_READ_ONLY, .cancel = opts->cancel},

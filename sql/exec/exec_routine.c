@@ -2,6 +2,7 @@
  * Calls of functions that are written in SQL. Each statement of a body is a run of its own, in the transaction and under the budget of
  * the one that calls it. Recursion ends where the stack does (54001).
  */
+#include "sql/bind/index_env.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/partition.h"
 #include "sql/exec/exec_int.h"
@@ -225,11 +226,36 @@ static __attribute__((noinline)) enum status run_as(struct invocation v, struct 
     struct author_scope scope;
     enum status st;
 
-    author_enter(&scope, v.caller->o.env, author);
+    author_enter(&scope, v.env != NULL ? v.env : v.caller->o.env, author);
     v.env = &scope.env;
     st = run_body(&v, err);
     author_leave(&scope);
     return st;
+}
+
+static inline enum status run_call(struct invocation *v, const struct func_env *env,
+                                   struct err *err)
+{
+    const struct func_user *runner = v->caller->o.env->user;
+
+    if (v->routine->author.role != 0)
+        return run_as(*v, v->routine->author, err);
+    /* A guest is not told when the expression of its host enters an author's code. */
+    if (runner != NULL && runner->superuser && env->user != NULL && !env->user->superuser)
+        return run_as(*v, (struct author){env->user->role, env->user->current}, err);
+    return run_body(v, err);
+}
+
+/* The calling statement has the zone and styles of its session, and `env` those of the index. */
+static __attribute__((noinline)) enum status
+run_for_index(struct invocation v, const struct func_env *env, struct err *err)
+{
+    struct func_env own = *v.caller->o.env;
+
+    own.zone = env->zone;
+    own.style = env->style;
+    v.env = &own;
+    return run_call(&v, env, err);
 }
 
 enum status routine_rows(const struct func *f, const struct func_env *env, const struct datum *args,
@@ -240,17 +266,12 @@ enum status routine_rows(const struct func *f, const struct func_env *env, const
                            .args = args,
                            .results = out};
     enum status st = routine_check_call(v.routine, env, can_run(v.routine, v.caller), err);
-    const struct func_user *runner;
 
     if (st != ST_OK)
         return st;
-    if (v.routine->author.role != 0)
-        return run_as(v, v.routine->author, err);
-    /* A guest is not told when the expression of its host enters an author's code. */
-    runner = v.caller->o.env->user;
-    if (runner != NULL && runner->superuser && env->user != NULL && !env->user->superuser)
-        return run_as(v, (struct author){env->user->role, env->user->current}, err);
-    return run_body(&v, err);
+    if (env->style == &index_style && env != v.caller->o.env)
+        return run_for_index(v, env, err);
+    return run_call(&v, env, err);
 }
 
 static enum status call_body(const struct func *f, const struct func_env *env,

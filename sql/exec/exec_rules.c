@@ -139,7 +139,7 @@ enum status rules_value(const struct table *t, const struct row_value *v, const 
         return ST_OK;
     }
     if (c->generated_sql == NULL)
-        env.style = NULL;
+        env.style = index_style_of(t, c);
     if (c->generated_sql == NULL && c->id != t->rewrite.converted)
         index_env_enter(&env, &of_index);
     if (c->zone != NULL)

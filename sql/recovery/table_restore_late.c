@@ -9,6 +9,7 @@
 #include "sql/catalog/trigger.h"
 #include "sql/ddl/ddl_cascade.h"
 #include "sql/exec/exec_write.h"
+#include "sql/parse/find_word.h"
 #include "sql/recovery/restore/body_users.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check_int.h"
@@ -44,6 +45,40 @@ static bool is_dependent_index(const struct restore_run *run, const struct catal
             r, run->then, catalog_object_by_id(run->then, (uint32_t)in_bodies.rows[i]));
     uses_fini(&in_bodies);
     return is_dependent;
+}
+
+/* Returns whether `f` has a quoted body with the name of a restored relation other than `own`. */
+static bool may_read_restored(const struct restore_run *run, const struct object *f, uint32_t own)
+{
+    const struct restore_spec *r = &run->request;
+
+    if (f->function == NULL || f->function->form != BODY_STRING)
+        return false;
+    for (size_t i = 0; i < r->n_tables + r->n_objects; i++) {
+        const struct object *o = catalog_object_by_id(
+            run->then, i < r->n_tables ? r->tables[i].source : r->objects[i - r->n_tables]);
+
+        if (o->id != own && (o->table != NULL || o->view != NULL) &&
+            sql_text_has_word(f->function->body.sql, o->name, NULL))
+            return true;
+    }
+    return false;
+}
+
+bool restore_retries_index(const struct restore_run *run, uint32_t table, size_t at)
+{
+    struct uses in_bodies = {.lists = true};
+    bool retries = restore_retries_indexes(run);
+
+    if (retries || !restore_keeps_names(run))
+        return retries;
+    body_needs_of_part(run->then, catalog_table_by_id(run->then, table), PART_INDEX, at,
+                       &in_bodies);
+    for (size_t i = 0; i < in_bodies.n; i++)
+        retries |= may_read_restored(
+            run, catalog_object_by_id(run->then, (uint32_t)in_bodies.rows[i]), table);
+    uses_fini(&in_bodies);
+    return retries;
 }
 
 static size_t named_position(const struct restore_run *run, const struct object *o)
@@ -246,11 +281,11 @@ static bool may_wait(const struct listing *l, const struct object *o, struct ref
 static void list_indexes(struct listing *l, const struct object *o)
 {
     const struct table *t = o->table;
-    bool is_tried = restore_retries_indexes(l->run) || l->is_late[o - l->then->objects];
 
     for (size_t i = 1; i < t->n_indexes; i++) {
         if (!restore_skips_index(&l->run->request, t, &t->indexes[i]) &&
-            (is_tried || may_wait(l, o, refs_of_part(refs_of(l->then, o), PART_INDEX, i))))
+            (l->is_late[o - l->then->objects] || restore_retries_index(l->run, o->id, i) ||
+             may_wait(l, o, refs_of_part(refs_of(l->then, o), PART_INDEX, i))))
             list(l, (struct dependent){.kind = DEPENDENT_INDEX, .object = o, .at = i}, "index ",
                  t->indexes[i].name);
     }

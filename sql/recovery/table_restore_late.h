@@ -2,10 +2,10 @@
  * table_restore_late.h - what names an index that the staging area lacks.
  *
  * An index of a table in use comes back in the transaction that publishes the restored objects, and
- * so does one whose function needs the name of its schema. That transaction therefore also creates
- * the views, materialized views, functions and domains that name such an index, directly or not.
- * These are the late objects. Defaults, checks, triggers and policies wait in the same way. In
- * the copy of a schema, only views are late objects.
+ * so does one whose function needs the final name of a schema or table. That transaction therefore
+ * also creates the views, materialized views, functions and domains that name such an index,
+ * directly or not. These are the late objects. Defaults, checks, triggers and policies wait in the
+ * same way. In the copy of a schema, only views are late objects.
  *
  * Thread: the job's.
  */
@@ -22,6 +22,9 @@ void restore_choose_late(struct restore_run *run, const struct catalog *today);
  * values, with a warning. That replaces `run->named`, and sets *io_has_changed. */
 enum status restore_mend_generated(struct restore_run *run, const struct catalog *today,
                                    bool *io_has_changed, struct err *err) MRD_CHECKED;
+/* Is index `at` of the source's table tried again under the final names if the staging area cannot
+ * build it? Its functions may name a restored schema or relation. */
+bool restore_retries_index(const struct restore_run *run, uint32_t table, size_t at);
 /* Do references of `o`, an object of `run->named`, lead to an omitted index or a late object? */
 bool restore_lacks_need(const struct restore_run *run, const struct object *o, struct refs some);
 

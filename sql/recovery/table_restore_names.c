@@ -5,6 +5,7 @@
 #include "sql/catalog/marks.h"
 #include "sql/catalog/names.h"
 #include "sql/ddl/ddl_computed.h"
+#include "sql/ddl/index_refill.h"
 #include "sql/ddl/table_check.h"
 #include "sql/exec/exec.h"
 #include "sql/recovery/restore/staging.h"
@@ -87,7 +88,22 @@ static bool is_refusal(enum status st, const struct err *err)
     return st == ST_REJECT && strncmp(err->sqlstate, "57", 2) != 0; /* not a cancellation */
 }
 
-/* An index that cannot be rebuilt must not keep the rows from coming back. */
+static enum status refill(struct restore_run *run, const struct catalog *c, const struct table *t,
+                          const struct index *ix, struct err *err)
+{
+    const struct guest_factory guests = guests_of_session(run->session);
+    const struct refill_options o = {.txn = run->session->txn,
+                                     .catalog = c,
+                                     .database = run->session->env.database,
+                                     .guests = &guests,
+                                     .lender = restore_lender(&run->request),
+                                     .cancel = job_task_stop_flag(run->task)};
+
+    return index_refill(&o, t, ix, err);
+}
+
+/* Restored values of regclass may name the index, so it keeps its OID unless it is too large. An
+ * index that cannot be rebuilt must not keep the rows from coming back. */
 static enum status rebuild(struct restore_run *run, const struct catalog *c, const struct table *t,
                            size_t i, struct err *err)
 {
@@ -96,10 +112,17 @@ static enum status rebuild(struct restore_run *run, const struct catalog *c, con
     enum status st;
 
     TRY(restore_sql(run, "SAVEPOINT renewal", err));
-    st = restore_index_sql(run, arena_printf(&run->mem, "REINDEX INDEX %s", name), c, t,
-                           &t->indexes[i], err);
+    st = refill(run, c, t, &t->indexes[i], err);
+    if (is_refusal(st, err) && err->sqlstate[0] == '5') { /* a limit */
+        TRY(restore_sql(run, "ROLLBACK TO renewal", err));
+        st = restore_index_sql(run, arena_printf(&run->mem, "REINDEX INDEX %s", name), c, t,
+                               &t->indexes[i], err);
+        if (st == ST_OK)
+            restore_warn(run, "index %s has a new OID, so values of regclass no longer name it",
+                         name);
+    }
     if (is_refusal(st, err)) {
-        restore_warn(run, "index %s may have wrong entries, and needs REINDEX: %s", name,
+        restore_warn(run, "index %s may have wrong entries, and could not be rebuilt: %s", name,
                      restore_reason(run, err));
         st = restore_sql(run, "ROLLBACK TO renewal", err);
     }

@@ -344,7 +344,6 @@ static bool is_nodes_fault(const struct err *why)
 bool script_omit_index(const struct staged *g, const struct dump_statement *statement,
                        const struct err *why)
 {
-    bool is_retried = restore_retries_indexes(g->run);
     bool lacks_name = strncmp(why->sqlstate, "42", 2) == 0 ||
                       strcmp(why->sqlstate, SQLSTATE_INVALID_SCHEMA_NAME) == 0;
     bool statements_fail =
@@ -359,7 +358,8 @@ bool script_omit_index(const struct staged *g, const struct dump_statement *stat
                           passes_own_rows(g->run, statement)))))
         return false;
     g->run->omitted_indexes[statement->of - g->run->named->objects] |= index_bit(statement);
-    if (!is_retried)
+    if (!restore_retries_index(g->run, statement->table->id,
+                               (size_t)(statement->index - statement->table->indexes)))
         restore_warn(g->run, "index %s is not restored: %s", statement->index->name,
                      restore_reason(g->run, why));
     return true;

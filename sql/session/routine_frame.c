@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "sql/bind/index_env.h"
 #include "sql/bind/routine.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/watch/subscriber.h"
@@ -15,6 +16,7 @@
 #include "sql/session/session_audit.h"
 #include "sql/session/session_mode.h"
 #include "sql/session/session_trigger.h"
+#include "sql/types/zone_image.h"
 
 /* Roles */
 
@@ -67,8 +69,50 @@ static enum status check_unchanged(const struct session *s, const struct object 
                       "This SECURITY DEFINER function has changed since the time of the read.");
 }
 
+static enum status override(struct session *s, struct routine_frame *frame, const char *name,
+                            const char *value, struct err *err)
+{
+    enum status st;
+
+    frame->overrides =
+        xrealloc(frame->overrides, (frame->n_overrides + 1) * sizeof *frame->overrides);
+    TRY(restriction_save_setting(s, name, value, err));
+    TRY(settings_override(s->settings, name, value, &frame->overrides[frame->n_overrides], err));
+    frame->n_overrides++;
+out:
+    return st;
+}
+
+/* The interpreter knows only the session's settings, so those become the index's for the call. */
+static enum status adopt_index_settings(struct session *s, struct routine_frame *frame,
+                                        const struct zone *zone, struct err *err)
+{
+    const struct text_style *own = settings_text_style(s->settings);
+    const struct {
+        bool differs;
+        const char *name, *value;
+    } all[] = {
+        {!zone_same(settings_zone(s->settings), zone), "TimeZone",
+         zone != NULL && zone->name[0] != '\0' ? zone->name : "UTC"},
+        {own->date_form != DATE_FORM_ISO || own->date_order != DATE_ORDER_MDY, "DateStyle",
+         "ISO, MDY"},
+        {own->interval != INTERVAL_POSTGRES, "IntervalStyle", "postgres"},
+        {own->float_cut != 0, "extra_float_digits", "1"},
+        {own->bytea_escape, "bytea_output", "hex"},
+        {own->no_array_nulls, "array_nulls", "on"},
+    };
+    enum status st = ST_OK;
+
+    for (size_t i = 0; st == ST_OK && i < sizeof all / sizeof all[0]; i++) {
+        if (all[i].differs)
+            st = override(s, frame, all[i].name, all[i].value, err);
+    }
+    return st;
+}
+
 static enum status apply_options(struct session *s, struct routine_frame *frame,
-                                 const struct object *routine, struct err *err)
+                                 const struct object *routine, const struct func_env *callers,
+                                 struct err *err)
 {
     const struct function_def *f = routine->function;
     enum status st = ST_OK;
@@ -83,8 +127,8 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
     }
     const bool could_write = !s->no_writes;
 
-    if (f->n_settings > 0)
-        frame->overrides = xcalloc(f->n_settings, sizeof *frame->overrides);
+    if (callers != NULL && callers->style == &index_style)
+        TRY(adopt_index_settings(s, frame, callers->zone, err));
     for (size_t i = 0; i < f->n_settings; i++) {
         /* As in PostgreSQL, the role that the body runs as must be allowed to make the setting. */
         if (!s->env.user->superuser && settings_is_restricted(f->settings[i].name))
@@ -93,10 +137,7 @@ static enum status apply_options(struct session *s, struct routine_frame *frame,
         if (s->env.user->on_behalf != NULL &&
             strcasecmp(f->settings[i].name, "check_function_bodies") == 0)
             continue;
-        TRY(restriction_save_setting(s, f->settings[i].name, f->settings[i].value, err));
-        TRY(settings_override(s->settings, f->settings[i].name, f->settings[i].value,
-                              &frame->overrides[frame->n_overrides], err));
-        frame->n_overrides++;
+        TRY(override(s, frame, f->settings[i].name, f->settings[i].value, err));
         TRY(session_follow_mode(s, f->settings[i].name, err));
         frame->forbids_writes = could_write && s->no_writes;
     }
@@ -140,7 +181,8 @@ enum status routine_enter(struct session *s, struct routine_frame *frame,
     if (routine == NULL)
         return ST_OK;
     session_note_called(s, routine);
-    return apply_options(s, frame, routine, err);
+    return apply_options(s, frame, routine, caller != NULL ? run_options_of(caller)->env : NULL,
+                         err);
 }
 
 void routine_leave(struct session *s, enum status st)

@@ -391,7 +391,8 @@ static enum status make_rows(struct restore_loader *l, struct txn *t, struct dat
         TRY(guest_open(&l->o->guests, &request, &source.guest, err));
     if (source.guest != NULL) {
         guest_serve(source.guest, &env);
-        index_settings_apply(index_settings_of_table(l->catalog, l->to, "", &l->rows_mem), &env);
+        index_settings_apply(index_settings_of_table(l->catalog, l->to, "", &l->rows_mem),
+                             source.guest);
         TRY(bind_computed(&opts, l->to, 0, &bound.computed, &bound.n_computed, err));
     }
     for (size_t i = 0; i < l->batch.n; i++)
