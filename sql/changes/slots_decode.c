@@ -84,6 +84,9 @@ static enum status refuse_policies(void *session, const struct applied_change *c
     const struct catalog *last = NULL;
     enum status st;
 
+    /* A running sender may not know yet of the catalog under which the change was made. */
+    if (c->catalog->version > s->who.by->version)
+        TRY(row_security_refuse(c->catalog, s->env.user->role, table, reader, err));
     if (s->env.user->superuser)
         return ST_OK;
     TRY(session_refuse_policies(s, table, reader, err));
@@ -96,9 +99,7 @@ static enum status refuse_policies(void *session, const struct applied_change *c
                                 dropped, &last, err));
     if (last != NULL)
         TRY(session_refuse_policies(s, catalog_object_by_id(last, table->id), reader, err));
-    /* A running sender may not know yet of the catalog under which the change was made. */
-    if (c->catalog->version > s->who.by->version ||
-        (now != NULL && table_showed_more(table->table, now)))
+    if (now != NULL && table_showed_more(table->table, now))
         st = row_security_refuse(c->catalog, s->env.user->role, table, reader, err);
 out:
     return st;
