@@ -10,10 +10,12 @@
 #include "sql/catalog/names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/roles.h"
 #include "sql/recovery/dump/dump.h"
 #include "sql/recovery/restore/captures.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/dependents.h"
+#include "sql/recovery/restore/owner_path.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore_late.h"
@@ -396,7 +398,7 @@ out:
 }
 
 /* A part that no longer holds must not keep the rows from coming back. */
-static enum status add_part(const struct published *p, const struct dependent *d, struct err *err)
+static enum status try_part(const struct published *p, const struct dependent *d, struct err *err)
 {
     struct restore_run *run = p->run;
     const char *sql = NULL;
@@ -427,6 +429,29 @@ static enum status add_part(const struct published *p, const struct dependent *d
         TRY(validate_check(run, d, err));
 out:
     run->guard.part = NULL;
+    return st;
+}
+
+/* Adding a check runs its owner's code on the rows that are there. The printed names without a
+ * schema must still be built-in ones, and no tenant chooses a superuser's path. */
+static enum status add_part(const struct published *p, const struct dependent *d, struct err *err)
+{
+    struct session *s = p->run->session;
+    const uint32_t owner = d->now != NULL ? d->now->owner : 0;
+    struct setting_override saved;
+    const char *path;
+    enum status st;
+
+    TRY(session_catalog(s, err));
+    if ((d->kind != DEPENDENT_CONSTRAINT && d->kind != DEPENDENT_DOMAIN_CHECK) || owner == 0 ||
+        roles_is_superuser(s->catalog, owner))
+        return try_part(p, d, err);
+    path = owner_path_text(s->catalog, s->database, owner, &p->run->mem);
+    path = arena_printf(&p->run->mem, "pg_catalog%s%s", path[0] != '\0' ? ", " : "", path);
+    TRY(settings_override(s->settings, "search_path", path, &saved, err));
+    st = try_part(p, d, err);
+    settings_end_override(s->settings, &saved, false);
+out:
     return st;
 }
 

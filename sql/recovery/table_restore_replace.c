@@ -23,6 +23,7 @@
 #include "sql/catalog/placement.h"
 #include "sql/catalog/protection.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/recovery/restore/check.h"
 #include "sql/recovery/restore/column_sequences.h"
@@ -145,8 +146,7 @@ static enum status copy_rows(struct restore_run *run, const struct table *from,
     const struct stmt stmt = {.kind = STMT_INSERT, .insert = &insert};
     struct func_user owner = roles_owner_of(catalog, to->table, &s->who.shown);
     const char *own_path =
-        owner.superuser ? NULL
-                        : guest_role_default(s->database, catalog, owner.role, "search_path");
+        owner.superuser ? NULL : role_default(catalog, s->database, owner.role, "search_path");
     struct setting_override callers_path;
     struct index_overrides overrides = {0};
     struct prepared p;

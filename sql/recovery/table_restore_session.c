@@ -178,12 +178,14 @@ enum status restore_sql(struct restore_run *run, const char *sql, struct err *er
     return run_sql(run, sql, &nowhere, err);
 }
 
-static bool has_public_function(const struct catalog *c, const char *name)
+static bool is_on_path(const struct catalog *c, const struct search_path *path,
+                       const char *function)
 {
     size_t n = 0;
 
-    if (c != NULL)
-        (void)catalog_functions(c, catalog_schema(c, CATALOG_SCHEMA), name, &n); /* how many */
+    for (size_t i = 0; c != NULL && n == 0 && i < path->n; i++)
+        (void)catalog_functions(c, catalog_schema(c, path->schemas[i]), function,
+                                &n); /* how many */
     return n > 0;
 }
 
@@ -201,8 +203,8 @@ static bool calls_overloaded_builtin(const struct restore_run *run, const char *
         for (const char *c = start; c < end; c++)
             name[c - start] = (char)tolower((unsigned char)*c);
         if ((func_exists(NULL, name) || agg_exists(NULL, name)) &&
-            (has_public_function(run->then, name) ||
-             has_public_function(run->session->catalog, name)))
+            (is_on_path(run->then, run->session->env.path, name) ||
+             is_on_path(run->session->catalog, run->session->env.path, name)))
             return true;
     }
     return false;

@@ -1,7 +1,6 @@
 /* Checks staged objects against their source before they are published (RT9). */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/text.h"
 #include "sql/bind/refs.h"
@@ -11,16 +10,17 @@
 #include "sql/catalog/function.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/ddl/ddl_ask.h"
 #include "sql/parse/index_options.h"
 #include "sql/recovery/restore/compare.h"
 #include "sql/recovery/restore/dependents.h"
 #include "sql/recovery/restore/digest.h"
+#include "sql/recovery/restore/owner_path.h"
 #include "sql/recovery/restore/staging.h"
 #include "sql/recovery/session_dump.h"
 #include "sql/recovery/table_restore.h"
-#include "sql/session/guest_session.h"
 
 enum { SHOWN_BYTES = 400 };
 #define CALL_OF "a call of "
@@ -328,16 +328,7 @@ static const char *zone_of_bounds(struct restore_run *run, const struct table *t
 static const char *source_setting(const struct restore_run *run, const char *name,
                                   const char *otherwise)
 {
-    size_t n;
-    const struct object *const *all =
-        catalog_children(run->then, run->request.source_database, SETTING_PLAIN, &n);
-
-    for (size_t i = 0; i < n; i++) {
-        if (all[i]->kind == OBJECT_SETTING &&
-            strcasecmp(all[i]->name + strlen(SETTING_PLAIN), name) == 0)
-            return all[i]->comment;
-    }
-    return otherwise;
+    return database_default(run->then, run->request.source_database, name, otherwise);
 }
 
 const char *restore_zone_of_checks(const struct restore_run *run)
@@ -346,28 +337,19 @@ const char *restore_zone_of_checks(const struct restore_run *run)
                           run->request.time_zone[0] != '\0' ? run->request.time_zone : "UTC");
 }
 
-static const char *path_of_checks(const struct restore_run *run, const struct table *source)
-{
-    const struct func_user owner = roles_owner_of(run->then, source, NULL);
-    const char *own =
-        guest_role_default(run->request.source_database, run->then, owner.role, "search_path");
-
-    if (owner.superuser)
-        return source_setting(run, "search_path", CATALOG_SCHEMA);
-    return own != NULL ? own : source_setting(run, "search_path", "\"$user\", " CATALOG_SCHEMA);
-}
-
 /* The functions of checks are written for the sessions of their owner. */
 static enum status run_check(struct restore_run *run, const char *staged,
                              const struct table *source, const char *zone,
                              const struct sql_sink *sink, struct err *err)
 {
     struct session *s = run->session;
+    const char *path = owner_path_text(run->then, run->request.source_database,
+                                       roles_owner_of(run->then, source, NULL).role, &run->mem);
     struct index_overrides overrides = {0};
     enum status st;
 
     TRY(session_set(s, "TimeZone", zone != NULL ? zone : restore_zone_of_checks(run), err));
-    TRY(session_set(s, "search_path", path_of_checks(run, source), err));
+    TRY(session_set(s, "search_path", path, err));
     restore_enter_index_settings(run, run->then, source, &overrides);
     st = session_run(s, arena_printf(&run->mem, "CHECK TABLE %s", staged), sink, err);
     restore_leave_index_settings(run, &overrides);

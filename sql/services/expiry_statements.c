@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/reason.h"
 #include "sql/catalog/placement.h"
+#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/catalog/table_job.h"
 #include "sql/parse/deparse.h"
@@ -186,7 +187,7 @@ static enum status run(struct expiry_session *e, struct buf *sql, struct results
 /* The session has the database's settings, but not those of the role that its triggers run as. */
 static enum status take_owners_default(struct expiry_session *e, const char *name, struct err *err)
 {
-    const char *value = guest_role_default(e->session->database, e->catalog, e->owner.role, name);
+    const char *value = role_default(e->catalog, e->session->database, e->owner.role, name);
 
     return value != NULL ? session_set(e->session, name, value, err) : ST_OK;
 }

@@ -1,9 +1,6 @@
 #include "sql/session/guest_session.h"
 
-#include <stdio.h>
-
 #include "sql/catalog/dump_options.h"
-#include "sql/catalog/role_setting.h"
 #include "sql/catalog/roles.h"
 #include "sql/expr/author.h"
 #include "sql/session/session_int.h"
@@ -24,23 +21,6 @@ enum status guest_guard_path(struct session *s, const struct catalog *c, struct 
 
     owner->stored_author = s->who.shown.stored_author = is_guarded ? ROLES_NO_AUTHOR : 0;
     return is_guarded ? settings_start(s->settings, "search_path", CATALOG_SCHEMA, err) : ST_OK;
-}
-
-const char *guest_role_default(uint32_t database, const struct catalog *c, uint32_t role,
-                               const char *name)
-{
-    char here[ROLE_SETTING_PREFIX_MAX], key[ROLE_SETTING_PREFIX_MAX + CATALOG_NAME_MAX];
-    const char *const prefixes[] = {role_setting_prefix(database, here), SETTING_PLAIN};
-
-    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
-        const struct object *setting;
-
-        (void)snprintf(key, sizeof key, "%s%s", prefixes[i], name);
-        setting = catalog_object(c, role, key);
-        if (setting != NULL)
-            return setting->comment;
-    }
-    return NULL;
 }
 
 static void close_guest(void *session)

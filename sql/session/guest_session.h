@@ -28,9 +28,6 @@ enum status session_open_inside(struct sql_database *db, const struct session_op
  * name. Sets owner->stored_author. */
 enum status guest_guard_path(struct session *s, const struct catalog *c, struct func_user *owner,
                              struct err *err) MRD_CHECKED;
-/* Returns what ALTER ROLE has set for the role in the database, or NULL. */
-const char *guest_role_default(uint32_t database, const struct catalog *c, uint32_t role,
-                               const char *name);
 /* session_sequence.c: from now on, nextval() and setval() change only what the session sees. */
 void session_feign_sequences(struct session *s);
 

@@ -24,6 +24,7 @@
 #include "sql/ddl/ddl_int.h"
 #include "sql/ddl/index_settings.h"
 #include "sql/exec/exec_write.h"
+#include "sql/recovery/restore/owner_path.h"
 #include "sql/recovery/restore/rows.h"
 #include "txn/run.h"
 
@@ -260,6 +261,15 @@ static void choose_checks(struct restore_loader *l)
     }
 }
 
+static uint32_t database_of_load(const struct restore_loader *l)
+{
+    struct catalog *all = catalog_of_database(l->catalog, 0);
+    uint32_t database = catalog_home(all, catalog_object_by_id(all, l->to->id));
+
+    catalog_unref(all);
+    return database;
+}
+
 static const char *final_database_name(struct restore_loader *l)
 {
     struct catalog *all;
@@ -298,6 +308,8 @@ static enum status use_catalog(struct restore_loader *l, struct catalog *c_take,
     l->owner.lender = restore_lender(o->request);
     l->env = (struct func_env){.enums = &c->enums, .user = &l->owner, .cancel = l->stop};
     l->env.database = final_database_name(l);
+    if (!l->owner.superuser)
+        l->env.path = owner_path(c, database_of_load(l), l->owner.role, &l->table_mem);
     l->has_other_rules = catalog_text_rules(c) != catalog_text_rules(o->source->all) &&
                          table_follows_text_rules(&opts, l->to);
     if (l->has_other_rules)
