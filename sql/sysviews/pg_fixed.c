@@ -44,6 +44,15 @@ static void put_database(const struct virtual_source *from, struct virtual_rows 
     pg_put_text(&row[pg_database_datctype], o->stores_bytes ? "C" : "C.UTF-8");
 }
 
+/* Code in a database that is being restored knows it by its final name. */
+static const char *name_in_session(const struct virtual_source *from, const struct object *o)
+{
+    return database_is_staged(o) && from->env->database != NULL &&
+                   strcmp(o->name, rights_database(from->catalog).name) == 0
+               ? from->env->database
+               : o->name;
+}
+
 static enum status fill_database(const struct virtual_source *from, struct virtual_rows *out,
                                  struct err *err)
 {
@@ -62,7 +71,7 @@ static enum status fill_database(const struct virtual_source *from, struct virtu
         const struct object *o = &c->objects[i];
 
         if (o->kind == OBJECT_DATABASE && o->id != CATALOG_THE_DATABASE)
-            put_database(from, out, pg_oid(o->id), o->name, o);
+            put_database(from, out, pg_oid(o->id), name_in_session(from, o), o);
     }
     return ST_OK;
 }
