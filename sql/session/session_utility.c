@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "sql/catalog/names.h"
 #include "sql/catalog/protection.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/roles.h"
 #include "sql/changes/watch/subscriber.h"
 #include "sql/ddl/ddl.h"
@@ -413,8 +414,14 @@ static enum status check_as_owner(struct session *s, const struct table_check_op
     enum status st;
 
     if (table != NULL && table->table != NULL && !catalog_is_temp(table->id)) {
+        const struct func_user owner = roles_owner_of(s->catalog, table->table, NULL);
+        const uint32_t host = rights_database(s->catalog).owner;
+        /* A tenant can create a schema with a superuser's name. */
+        const bool is_guarded =
+            owner.superuser && host != 0 && !roles_is_superuser(s->catalog, host);
+
         name.schema = table->table->schema_name;
-        settings_act_as(s->settings, roles_owner_of(s->catalog, table->table, NULL).current);
+        settings_act_as(s->settings, is_guarded ? "" : owner.current);
     }
     st = table_check(o, s->env.path, &name, err);
     session_know_roles(s);
